@@ -52,6 +52,17 @@ func (e everyRoute) Query(q protocol.Query, out *protocol.Result) (err error) {
 	return nil
 }
 
+func TestOddTypesAreKeptApartAsByTheOracle(t *testing.T) {
+	seeds := newSeeds()
+	for range max(histories()/15, 1) {
+		seed, target := seeds.Uint64(), ordered(engine.Options{}, nil)()
+		failure := oracletest.RunOddTypes(seed, target)
+		if err := target.Close(); failure != "" || err != nil {
+			t.Fatalf("seed %d: %s (close: %v)", seed, failure, err)
+		}
+	}
+}
+
 func TestFormulasAreTheScreensOfTheOracle(t *testing.T) {
 	for name, o := range map[string]engine.Options{
 		"views":         {},

@@ -319,6 +319,13 @@ var shardHistories = map[string]func(t *rapid.T, l layout){
 			t.Fatal(failure, err)
 		}
 	},
+	"unlisted types": func(t *rapid.T, l layout) {
+		s := l.open()
+		failure := oracletest.RunOddTypes(rapid.Uint64().Draw(t, "market"), s)
+		if err := s.Close(); failure != "" || err != nil {
+			t.Fatal(failure, err)
+		}
+	},
 }
 
 func drawFrom[T any](t *rapid.T, label string, from map[string]T) T {

@@ -221,6 +221,13 @@ var watchedHistories = map[string]func(*rapid.T, layout){
 			t.Fatal(failure, err)
 		}
 	},
+	"unlisted types": func(t *rapid.T, l layout) {
+		w := l.watching()
+		failure := oracletest.RunOddTypes(rapid.Uint64().Draw(t, "market"), w)
+		if err := w.Close(); failure != "" || err != nil {
+			t.Fatal(failure, err)
+		}
+	},
 }
 
 func TestWatchesEqualTheirQueries(t *testing.T) { runFixed(t, watchedHistories) }

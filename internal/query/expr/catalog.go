@@ -89,8 +89,12 @@ type Catalog interface {
 	// SubjectsNear returns the keys of subjects that are similar to key.
 	SubjectsNear(key string) iter.Seq[string]
 	// OddTypes returns the report types whose flows must not be compared with the other flows of a
-	// table, because they cover another span and the catalog does not list them.
-	OddTypes(slot int) []string
+	// table, because they cover another span and the catalog does not list them. It returns nil if
+	// the query names the table's report types.
+	OddTypes(slot int) []OddType
+	// TestsPeriods reports whether the query tells the reports of its table apart by a condition,
+	// so that it may compare subjects of any type.
+	TestsPeriods() bool
 }
 
 // FormulaFaults is implemented by a Catalog whose stored formulas may fail to compile, as when a

@@ -291,6 +291,7 @@ func (w *Walk) noteUses(uses tableUses, sameSpan bool) {
 
 // planSteps decides which steps a call reads whose walk is Counted.
 func (c *compiler) planSteps(n *node, w *window) error {
+	w.walk.Total = n.isOpenTotal()
 	switch {
 	case n.fn.Window:
 		w.walk.OneADay, w.marksCrowded = n.fn.id != fnLast, n.isZeroIfEmpty()

@@ -343,7 +343,7 @@ func (c *compiler) compileItem(i int, ctx evalContext) (compiledValue, error) {
 		if err != nil {
 			return v, err
 		}
-		return c.withoutOddSpans(root, v, ctx, nil), nil
+		return c.withoutOddSpans(root, v, ctx), nil
 	}
 	v, err := c.compileNode(root, ctx)
 	if err != nil {
@@ -357,7 +357,7 @@ func (c *compiler) compileItem(i int, ctx evalContext) (compiledValue, error) {
 	case item.Key && v.typ == Set:
 		v.typ, v.id = Text, c.emit(ctx, codeFirstText, Text, v.id)
 	case item.Key, item.Where:
-		v = c.withoutOddSpans(root, v, ctx, nil)
+		v = c.withoutOddSpans(root, v, ctx)
 	}
 	return v, err
 }
@@ -462,6 +462,9 @@ func (c *compiler) measure(n *node) measurement {
 			// A function of the universe in here becomes a Section, which has its own passes.
 			m.universeDepth = 0
 		case syntax.OfUniverse:
+			if m.universeDepth == 0 && c.needsSpanPass(n) {
+				m.universeDepth++
+			}
 			m.universeDepth++
 			m.acrossUniverse = true
 		}

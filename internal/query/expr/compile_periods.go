@@ -42,6 +42,18 @@ func (c *compiler) compileOverTime(n *node, ctx evalContext) (compiledValue, err
 	if !ctx.steps.active {
 		w.walk.Cost = c.costs[n]
 	}
+	planned := *w
+	v, err := c.compilePlanned(n, w, ctx, inner)
+	for _, table := range c.tablesOfMixedSteps(n, inner) {
+		if err == nil {
+			v, err = c.requireOneSpan(table, planned, v, ctx, inner)
+		}
+	}
+	return v, err
+}
+
+// compilePlanned compiles the arguments of a call whose window is planned, and emits the call.
+func (c *compiler) compilePlanned(n *node, w *window, ctx, inner evalContext) (compiledValue, error) {
 	switch {
 	case n.fn.id == fnCross:
 		return c.compileCross(n, w, ctx, inner)

@@ -72,14 +72,19 @@ func (c *compiler) compileAggregate(n *node, ctx evalContext) (compiledValue, er
 	if err != nil {
 		return v, err
 	}
+	v.id = c.emitAggregate(a, ctx)
+	return v, nil
+}
+
+// emitAggregate adds an aggregate to the program, and emits the instruction that reads its result.
+func (c *compiler) emitAggregate(a aggregate, ctx evalContext) int32 {
 	// Equal aggregates are computed only once.
 	i := slices.Index(c.program.aggregates, a)
 	if i < 0 {
 		i = len(c.program.aggregates)
 		c.program.aggregates = append(c.program.aggregates, a)
 	}
-	v.id = c.emitInstruction(ctx, instruction{code: codeUniverse, operand: i})
-	return v, nil
+	return c.emitInstruction(ctx, instruction{code: codeUniverse, operand: i})
 }
 
 // compileAggregateArg compiles the argument n of a call, and returns its index among the outputs of
@@ -98,10 +103,8 @@ func (c *compiler) compileAggregateArg(call, n *node, a *aggregate) (int32, erro
 		arg.id = c.emitSelect(inner, Number, c.emitIsMissing(arg, inner), missingRegister, c.immediate(1, inner))
 	case arg.typ != Number:
 		return 0, c.fail(n, ErrType, "found %s, expected a number", arg.typ)
-	case call.keyed:
-		arg = c.withoutOddSpans(n, arg, inner, c.testedSpans(call.grouping()))
 	default:
-		arg = c.withoutOddSpans(n, arg, inner, nil)
+		arg = c.withoutUses(c.oddUsesOfArg(call, n), arg, inner)
 	}
 	return c.program.passes[a.pass].addOutput(arg.id), nil
 }

@@ -106,7 +106,7 @@ func (e *explainer) addPart(n *node, r route, depth int) error {
 	}
 	if depth == 0 && e.items[e.item].Where {
 		// The whole condition decides whether the subject passes, so it must equal the screen's.
-		v = e.withoutOddSpans(n, v, r.ctx, nil)
+		v = e.withoutOddSpans(n, v, r.ctx)
 	}
 	n = e.asSingleQuarter(n, r.ctx)
 	i := e.openPart(n, v, depth)

@@ -124,6 +124,12 @@ func init() {
 	}
 }
 
+// functionOf returns the overload of a name in a family, which must exist.
+func functionOf(name string, family syntax.Family) *function {
+	overloads := functions[name]
+	return overloads[slices.IndexFunc(overloads, func(f *function) bool { return f.Family == family })]
+}
+
 // comparesTwoSteps reports whether the function compares step 0 with one earlier step, as yoy, qoq,
 // cagr, change and cross do.
 func (f *function) comparesTwoSteps() bool { return f.steps == 2 }

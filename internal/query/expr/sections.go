@@ -55,7 +55,10 @@ func (c *compiler) compileSection(n *node, ctx evalContext) (compiledValue, erro
 		return compiledValue{}, c.fail(n, ErrType, "found a function of the universe inside of, expected an expression of one subject")
 	}
 	s := &Section{Table: ctx.steps.table, Hindsight: slices.Contains(c.enclosingWalks, Ahead), Formula: n.op == opFormula}
-	sum := sha256.Sum256(c.describeTree(fmt.Append(nil, s.Table, s.Hindsight, c.catalog.OddTypes(c.ownTable.Slot)), n, s))
+	// A formula and a query treat odd types differently, so they share no section that reads any.
+	ofFormula := c.definesFormula() && slices.ContainsFunc(c.uses(n).tables, c.hasOddTypes)
+	odd := fmt.Sprint(c.catalog.OddTypes(c.ownTable.Slot), c.comparedOddTypes(c.ownTable), ofFormula)
+	sum := sha256.Sum256(c.describeTree(fmt.Append(nil, s.Table, s.Hindsight, odd), n, s))
 	s.id = string(sum[:])
 	// Equal sections of one program are compiled only once.
 	i := slices.IndexFunc(c.program.sections, func(have *Section) bool {

@@ -63,6 +63,10 @@ type Walk struct {
 	// OneADay is true if a row gets no window where a step has an earlier report on its day. A step
 	// is the last report of its day, so a sum or an extreme would leave the others out.
 	OneADay bool
+	// Total is true if the function adds up whichever values exist. A row then gets no window if
+	// its steps pass over a period that only a report of another series and span covers, as the
+	// steps through 10-Q reports pass over the fourth quarter.
+	Total bool
 	// Last is set for a walk that counts back from the row's own day instead of from step 0. It is
 	// the 1y in mean(x, last 1y).
 	Last Span
@@ -124,7 +128,7 @@ type Steps interface {
 	Len() int
 	// Windows returns the windows of the rows that have a step 0.
 	Windows() []Window
-	// Crowded returns the rows that have no window because of Walk.OneADay.
+	// Crowded returns the rows that have no window because of Walk.OneADay or Walk.Total.
 	Crowded() []int32
 	// Block returns the rows from i * BlockSize on. Blocks are requested in order, from 0.
 	Block(i int) Block

@@ -59,7 +59,7 @@ const crowded = math.MaxFloat64
 // pickStep returns a window without arguments that picks step k of w.
 func (w *window) pickStep(k int) *window {
 	picker := &window{walk: w.walk, daily: w.daily, fn: fnAgo}
-	picker.walk.OneADay = false
+	picker.walk.OneADay, picker.walk.Total = false, false
 	if w.walk.Kind == Counted {
 		picker.walk.Skip, picker.walk.Count = k, 1
 	} else {

@@ -42,7 +42,9 @@ func (c catalog) TagKinds() iter.Seq[string] { return slices.Values([]string{"in
 
 func (c catalog) HasSubject(key string) bool { return key == "us:QQQ" }
 
-func (c catalog) OddTypes(int) []string { return nil }
+func (c catalog) OddTypes(int) []expr.OddType { return nil }
+
+func (c catalog) TestsPeriods() bool { return false }
 
 func (c catalog) SubjectsNear(string) iter.Seq[string] { return slices.Values([]string{"us:QQQ"}) }
 

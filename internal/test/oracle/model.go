@@ -20,6 +20,8 @@ type Model struct {
 	rounding *Rounding
 	// Purpose says for which kind of query the model computes its screens.
 	Purpose Purpose
+	// InFormula is true if the columns of a screen stand for stored formulas.
+	InFormula bool
 	// Shares makes the rows of a history adjusted; it may be nil.
 	Shares *Shares
 

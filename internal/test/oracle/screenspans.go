@@ -47,11 +47,17 @@ func (s *screened) spansOf(t *protocol.Table) (spans screen.Spans) {
 	}
 	spans.Mixed, spans.Overlap, spans.FlowsDiffer = len(all) > 1, len(listed) > 1, len(seen) > 1
 	spans.TotalsDiffer = quarterly && (len(seen) != 1 || !seen[12])
-	if quarterly && (len(named) == 0 || builtIn) && !spans.FlowsDiffer && (!own || !s.choosesTypes()) {
+	if quarterly && (len(named) == 0 || builtIn) && !spans.FlowsDiffer {
 		if len(seen) == 0 {
 			seen[months(t.DefaultReportType)] = true
 		}
-		spans.IsOdd = func(reportType string) bool { return !seen[months(reportType)] }
+		spans.OddMonths = func(reportType string) int {
+			if seen[months(reportType)] {
+				return 0
+			}
+			return months(reportType)
+		}
+		spans.Chosen, spans.Ranked = own && s.choosesTypes(), own && s.purpose == ofCondition
 	}
 	return spans
 }

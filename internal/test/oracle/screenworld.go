@@ -20,7 +20,7 @@ func (s *screened) openWorld() {
 	find := func(key string) *screen.Subject { return s.subject(s.model.CurrentKey(key)) }
 	s.world = &screen.World{Day: s.date(), Find: find, Columns: map[string]string{},
 		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Spans: map[string]screen.Spans{},
-		Aliases: map[string]string{}, LastDay: s.lastDay, FirstTimely: s.firstTimely, AgesFrom: s.agesFrom}
+		Aliases: map[string]string{}, LastDay: s.lastDay, FirstTimely: s.firstTimely, AgesFrom: s.agesFrom, InFormula: s.model.InFormula}
 	if !s.model.mistakes("a window over events ends at the last event") {
 		s.world.HoldsEvents = s.holdsEvents
 	}

@@ -71,6 +71,7 @@ var storedAs = map[string]string{"finance": "cash", "px": "volume", "macro": "ra
 type sessionWithFormulas struct {
 	*session
 	*market
+	formulas []marketFormula
 }
 
 // formulaQuery is a query of one formula, which is its first ID and its field.
@@ -84,17 +85,7 @@ type formulaQuery struct {
 // checked. It returns the first difference, or "".
 func RunFormulas(seed uint64, target Target) string {
 	m := newMarket(seed, 3+int(seed%5), 30)
-	s := &sessionWithFormulas{&session{model: oracle.New(), target: target, world: &World{Keys: m.keys}}, m}
-	for _, w := range m.setup(among(m, 0, 0, 0, 700)) {
-		s.write(w)
-	}
-	for i, key := range m.keys {
-		s.write(joining(key, i%2 == 0))
-	}
-	for _, f := range marketFormulas {
-		s.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: f.table,
-			Formulas: []protocol.Formula{{ID: f.id, Expression: f.text, Topic: f.topic, Fresh: f.fresh}}}}}})
-	}
+	s := startFormulas(m, target, m.setup(among(m, 0, 0, 0, 700)), marketFormulas)
 	queries := []formulaQuery{s.ranking(), s.ranking(), s.ranking(), s.ranking()}
 	chart := s.adjusted()
 	for range 6 {
@@ -109,6 +100,22 @@ func RunFormulas(seed uint64, target Target) string {
 	return s.failure
 }
 
+// startFormulas returns a session that has applied the setup of a market, and defined formulas.
+func startFormulas(m *market, target Target, setup []*protocol.Write, formulas []marketFormula) *sessionWithFormulas {
+	s := &sessionWithFormulas{&session{model: oracle.New(), target: target, world: &World{Keys: m.keys}}, m, formulas}
+	for _, w := range setup {
+		s.write(w)
+	}
+	for i, key := range m.keys {
+		s.write(joining(key, i%2 == 0))
+	}
+	for _, f := range formulas {
+		s.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: f.table,
+			Formulas: []protocol.Formula{{ID: f.id, Expression: f.text, Topic: f.topic, Fresh: f.fresh}}}}}})
+	}
+	return s
+}
+
 // joining puts a subject into the topic "all", and into or out of "half".
 func joining(key string, half bool) *protocol.Write {
 	u := protocol.SubjectUpdate{Subject: protocol.Subject{Key: key, Topics: []string{"all"}}, Set: protocol.FieldTopics}
@@ -120,7 +127,7 @@ func joining(key string, half bool) *protocol.Write {
 
 // view returns a formula, and a view with it and a stored indicator.
 func (s *sessionWithFormulas) view() (marketFormula, protocol.View) {
-	f := among(s.market, marketFormulas...)
+	f := among(s.market, s.formulas...)
 	v := protocol.View{Table: f.table, IDs: []string{f.id, storedAs[f.table]}}
 	if s.oneIn(5) {
 		v.KnownAt = s.someTime()
@@ -236,8 +243,9 @@ func (s *sessionWithFormulas) checkScreen(f marketFormula, q *protocol.Snapshot)
 	var got protocol.ScreenResult
 	screen := &protocol.Screen{Table: f.table, Topic: q.Topic, Subjects: q.Subjects, At: q.Timestamp, KnownAt: q.KnownAt, ReportTypes: q.ReportTypes,
 		Fresh: protocol.FreshNone, Sort: []protocol.ScreenKey{{Of: f.id, Order: q.Order}}, Columns: []protocol.ScreenColumn{{Of: f.id}}, Limit: q.Limit}
-	// Unlike a ranking, a screen sorts by a year-to-date value only if it tests the period.
-	if f.id == "same" || f.id == "doubled" {
+	// Unlike a ranking, a screen sorts by a value that depends on a span only if it tests the
+	// period.
+	if f.id == "same" || f.id == "doubled" || f.id == "total" {
 		screen.Where = "period is missing or period is not missing"
 	}
 	if err := s.target.Screen(screen, &got); err != nil {
@@ -333,7 +341,7 @@ func (s *sessionWithFormulas) expected(f marketFormula, q protocol.Query, at pro
 	var rounding oracle.Rounding
 	var want protocol.ScreenResult
 	model, v := s.model.Recording(&rounding), q.Asked()
-	model.Purpose, model.Shares = purpose, shares
+	model.Purpose, model.Shares, model.InFormula = purpose, shares, true
 	err := model.Screen(&protocol.Screen{Table: f.table, Topic: cmp.Or(f.topic, "all"), Fresh: f.screenFresh(), At: at, KnownAt: v.KnownAt,
 		ReportTypes: v.ReportTypes, Columns: []protocol.ScreenColumn{{As: "value", Of: cmp.Or(f.spelled, f.text)}}}, &want)
 	return func(key string, got float64) error {

@@ -131,7 +131,8 @@ func (r row) name(t *term) any {
 		return there.disjoint(t.text)
 	}
 	if r.world.Tables[table][t.text] == "flow" && r.origin != nil && r.mistake != "flows of different spans compare" {
-		if zero := r.origin.in(table).report; zero == nil || zero.Months != there.report.Months {
+		zero := r.origin.in(table).report
+		if zero == nil || zero.Months != there.report.Months || r.world.oddMonths(table, zero) != r.world.oddMonths(table, there.report) {
 			return nil
 		}
 	}

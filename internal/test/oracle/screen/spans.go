@@ -18,9 +18,15 @@ type Spans struct {
 	// FlowsDiffer and TotalsDiffer are true if the values of the kinds flow and ytd may cover
 	// different numbers of months.
 	FlowsDiffer, TotalsDiffer bool
-	// IsOdd reports whether a report type is left out of conditions, sorts and functions of the
-	// universe.
-	IsOdd func(reportType string) bool
+	// OddMonths returns the span of an odd report type, and 0 for any other type. It is nil if the
+	// table can have no odd types.
+	OddMonths func(reportType string) int
+	// Chosen is true if the query tells the reports apart by itself. Otherwise odd types are left
+	// out of conditions, sorts and functions of the universe.
+	Chosen bool
+	// Ranked is true for the table of a ranking, whose condition may combine its reports under the
+	// clock of another table.
+	Ranked bool
 }
 
 // combines reports whether a function over time combines steps that are not whole years apart.
@@ -343,12 +349,86 @@ func (r row) dependsOnOdd(t, group *term) bool {
 		l.forget(r.world.separates(group))
 	}
 	for d := range l.matters {
-		isOdd, report := r.world.Spans[d.Table].IsOdd, r.in(d.Table).report
-		if d.Matter == InCondition && isOdd != nil && report != nil && isOdd(report.Texts["report_type"]) {
+		if d.Matter != InCondition || r.world.Spans[d.Table].Chosen || r.world.oddMonths(d.Table, r.in(d.Table).report) == 0 {
+			continue
+		}
+		if !r.world.InFormula || seeSeveralSpans(r.universeRows(), d.Table) {
 			return true
 		}
 	}
 	return false
+}
+
+// universeRows returns the row of each subject of the universe.
+func (r row) universeRows() (rows []row) {
+	for _, s := range r.world.Subjects {
+		rows = append(rows, Evaluator{r.world, r.mistake}.top(s))
+	}
+	return rows
+}
+
+// oddMonths returns the span of a report of an odd type. It returns 0 for any other report, or nil.
+func (w *World) oddMonths(table string, report *Report) int {
+	if months := w.Spans[table].OddMonths; months != nil && report != nil {
+		return months(report.Texts["report_type"])
+	}
+	return 0
+}
+
+// seeSeveralSpans reports whether odd types give the reports that some rows see in a table
+// different spans.
+func seeSeveralSpans(rows []row, table string) bool {
+	spans := map[int]bool{}
+	for _, r := range rows {
+		if report := r.in(table).report; report != nil {
+			spans[r.world.oddMonths(table, report)] = true
+		}
+	}
+	return len(spans) > 1
+}
+
+// skipsPeriod reports whether a total, whose step 0 is r, passes over a day that has only reports
+// of another span.
+func (r row) skipsPeriod(t *term) bool {
+	return t.isOpenTotal() && slices.ContainsFunc(r.history, func(other *Report) bool {
+		inRange := other.Day < r.report.Day && (!t.last || other.Day > t.span.before(r.day))
+		return inRange && r.world.oddMonths(r.table, other) != r.world.oddMonths(r.table, r.report) &&
+			!slices.ContainsFunc(r.series(), func(own *Report) bool { return own.Day == other.Day })
+	})
+}
+
+// mixesSteps reports whether a call, whose step 0 is r, would combine flows of different spans from
+// a table that is not its clock.
+func (r row) mixesSteps(t *term) bool {
+	if slices.Contains(strings.Fields("ahead eom fy last streak"), t.what) {
+		return false
+	}
+	for table, spans := range r.world.Spans {
+		if table == r.table || spans.OddMonths == nil || spans.Ranked || !r.world.readsFlow(t, table) {
+			continue
+		}
+		matters := t.isOpenTotal() || r.world.isAmong(r.quarterKinds, table, "flow")
+		if r.cadence() == Daily {
+			matters = slices.ContainsFunc(t.args, func(arg *term) bool {
+				return slices.ContainsFunc(r.world.lengths(arg).scales, func(s scaled) bool { return s.length == length{table, "flow", 0} })
+			})
+		}
+		if matters && seeSeveralSpans(append(r.steps(t), r.step(r.report)), table) {
+			return true
+		}
+	}
+	return false
+}
+
+// readsFlow reports whether a term reads a flow of a table, outside sq and ttm.
+func (w *World) readsFlow(t *term, table string) bool {
+	if column := w.column(t, ""); column != nil {
+		return w.readsFlow(column, table)
+	}
+	if t.what == "name" {
+		return w.attribute(t) == "" && w.table(t.table) == table && w.Tables[table][t.text] == "flow"
+	}
+	return t.what != "sq" && t.what != "ttm" && slices.ContainsFunc(t.args, func(arg *term) bool { return w.readsFlow(arg, table) })
 }
 
 // Key is Value for a sort key or a condition.

@@ -17,7 +17,7 @@ func (r row) overTime(t *term) any {
 	if (t.isWindow() && t.what != "last" || t.what == "cumsum") && slices.ContainsFunc(zero.windowReports(t), zero.sharesDay) {
 		return nil
 	}
-	if zero.losesQuarter(t) {
+	if zero.losesQuarter(t) || zero.skipsPeriod(t) || zero.mixesSteps(t) {
 		return nil
 	}
 	if t.isWindow() {

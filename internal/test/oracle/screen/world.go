@@ -34,6 +34,8 @@ type World struct {
 	AgesFrom func(table string) int
 	// HoldsEvents reports whether a table is one of events. If it is nil, no table is.
 	HoldsEvents func(table string) bool
+	// InFormula is true if the expressions are those of stored formulas.
+	InFormula bool
 	// Undecided, if not nil, is set when a result depends on what the specification leaves open.
 	Undecided *bool
 

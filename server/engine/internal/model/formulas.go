@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
@@ -51,6 +52,9 @@ type Formula struct {
 		sync.Once
 		Reads
 	}
+	// ofAllTypes and ofNamedTypes cache Root.programOf for queries that see all report types of
+	// the formula's table, and for queries that name some.
+	ofAllTypes, ofNamedTypes atomic.Pointer[typedProgram]
 }
 
 // formulas are compiled on first use, when the tables of a new catalog are complete.
@@ -227,7 +231,8 @@ func cycleOf(path []*Formula) error {
 // Subjects, tags and report types are data, which may arrive after the catalog.
 
 func (*definition) HasTagKind(string) bool               { return true }
-func (*definition) OddTypes(int) []string                { return nil }
+func (*definition) OddTypes(int) []expr.OddType          { return nil }
+func (*definition) TestsPeriods() bool                   { return false }
 func (*definition) HasSubject(string) bool               { return true }
 func (*definition) TagKinds() iter.Seq[string]           { return slices.Values([]string{}) }
 func (*definition) SubjectsNear(string) iter.Seq[string] { return slices.Values([]string{}) }

@@ -151,7 +151,7 @@ func (r *Root) CheckPeriods(f *Formula, types []string) error {
 // OddTypes returns the report types that a quarterly table's series does not list, and whose spans
 // differ from the span of the series or, without a series, of the default type. It returns nil if
 // CheckSpans can decide from the catalog.
-func (r *Root) OddTypes(slot int) (odd []string) {
+func (r *Root) OddTypes(slot int) (odd []expr.OddType) {
 	c := r.catalog
 	t := c.tables[slot]
 	shortest, longest := r.spanRange(slot, nil)
@@ -160,10 +160,11 @@ func (r *Root) OddTypes(slot int) (odd []string) {
 	}
 	usual := cmp.Or(shortest, c.spanOf(slot, t.DefaultReportType))
 	for _, name := range r.Types() {
-		if c.spanOf(slot, name) != usual {
-			odd = append(odd, name)
+		if months := c.spanOf(slot, name); months != usual {
+			odd = append(odd, expr.OddType{Name: name, Months: months})
 		}
 	}
-	slices.Sort(odd) // Shards must compile equal programs.
+	// Shards must compile equal programs.
+	slices.SortFunc(odd, func(a, b expr.OddType) int { return cmp.Compare(a.Name, b.Name) })
 	return odd
 }

@@ -52,6 +52,9 @@ type Rules struct {
 	overlaps bool
 	// labeled is true if the periods are quarters and a period label in any table names a quarter.
 	labeled bool
+	// odd lists the odd types (model.Root.OddTypes) once oddLoaded is true. Few queries need them.
+	odd       []TypeSpan
+	oddLoaded bool
 }
 
 // TypeSpan is a report type with the number of months that its flows, such as sales, cover.
@@ -94,6 +97,37 @@ func (t *Table) loadRules() {
 		}
 	}
 	rules.overlaps = !rules.oneSpan && slices.ContainsFunc(rules.Series, func(s TypeSpan) bool { return s.Months != QuarterMonths })
+}
+
+// oddTypes returns the table's odd types, unless the query names its report types.
+func (t *Table) oddTypes() []TypeSpan {
+	rules, root := t.Rules(), t.reader.Root
+	if !rules.oddLoaded && t.Filter.Types == nil {
+		for _, odd := range root.OddTypes(t.Slot) {
+			typ, _ := root.FindType(odd.Name)
+			rules.odd = append(rules.odd, TypeSpan{typ, uint8(odd.Months)})
+		}
+	}
+	rules.oddLoaded = true
+	return rules.odd
+}
+
+// differInOddSpan reports whether the names of two report types state different spans, and the
+// catalog does not keep the types apart.
+func (t *Table) differInOddSpan(a, b uint32) bool {
+	if a == b {
+		return false
+	}
+	var monthsOfA, monthsOfB uint8
+	for _, odd := range t.oddTypes() {
+		switch odd.Type {
+		case a:
+			monthsOfA = odd.Months
+		case b:
+			monthsOfB = odd.Months
+		}
+	}
+	return monthsOfA != monthsOfB
 }
 
 // Months returns the span of a report type, and whether the type is in r.Series. Other types have

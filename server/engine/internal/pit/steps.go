@@ -33,7 +33,7 @@ type steps struct {
 	reservedBytes int
 	// windows assigns these steps to the rows from which the walk began.
 	windows []expr.Window
-	// crowded holds the rows that have no window because of expr.Walk.OneADay.
+	// crowded holds the rows that have no window because of expr.Walk.OneADay or Total.
 	crowded []int32
 	// impliedWindows counts the windows of several steps that Window.More implies, and that are
 	// therefore not stored. Package expr may expand these windows, so they count toward

@@ -428,7 +428,7 @@ func (w *walker) walkLane(starts []windowStart) {
 		windowTo := min(windowFrom+int64(s.count), int64(len(w.cells)))
 		switch {
 		case windowTo <= windowFrom:
-		case w.checksDays && w.isCrowded(table, windowFrom, windowTo):
+		case w.checksDays && w.isCrowded(table, windowFrom, windowTo), w.spec.Total && w.skipsPeriod(table, s):
 			out.crowded = append(out.crowded, s.row)
 		default:
 			out.windows = append(out.windows, expr.Window{
@@ -458,6 +458,33 @@ func (w *walker) isCrowded(table *Table, from, to int64) bool {
 		w.crowdedCells = append(w.crowdedCells, count)
 	}
 	return w.crowdedCells[to] > w.crowdedCells[from]
+}
+
+// skipsPeriod reports whether the range of a total has a report of another span on a day without a
+// report of the total's own sequence. See expr.Walk.Total.
+func (w *walker) skipsPeriod(table *Table, s *windowStart) bool {
+	if table.Rules().Monthly || len(w.out.table.oddTypes()) == 0 {
+		return false
+	}
+	from := table.From
+	if w.spec.Last.N > 0 {
+		from = max(from, EndOfDay(w.spec.Last.Start(w.out.views[s.view].end))+1)
+	}
+	position := int(s.position)
+	for ; position < w.cursor.Len(); position = w.cursor.NextVisible(position+1, w.cursor.Len(), &table.Filter) {
+		r := w.cursor.Report(position)
+		if r.Date < from {
+			break
+		}
+		if !w.out.table.differInOddSpan(r.Type(), s.report.Type()) {
+			continue
+		}
+		dayEnd := EndOfDay(DayOf(r.Date))
+		if w.nextInSequence(table, s.report, w.cursor.Search(dayEnd), protocol.DayStart(r.Date), dayEnd) == noReport {
+			return true
+		}
+	}
+	return false
 }
 
 // reserveMemory charges the batch so far, and the values that will be computed for it, to the

@@ -255,9 +255,10 @@ func (w *walker) sameSpan(r series.Report, m moment) bool {
 	if position == noReport {
 		return false
 	}
+	newestType := w.cursor.Report(position).Type()
 	months, _ := table.Rules().Months(r.Type())
-	newestMonths, _ := table.Rules().Months(w.cursor.Report(position).Type())
-	return months == newestMonths
+	newestMonths, _ := table.Rules().Months(newestType)
+	return months == newestMonths && !w.out.table.differInOddSpan(r.Type(), newestType)
 }
 
 // walkToSubject adds the steps of the function of(), which reads the subject with the given key.

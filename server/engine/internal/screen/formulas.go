@@ -168,11 +168,16 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 	return !c.Dates.Empty
 }
 
+// withFormula calls use with a machine that has loaded a formula of the universe's table.
+func (u *universe) withFormula(f *model.Formula, use func(m *expr.Machine) error) error {
+	return u.Root.WithMachine(f, u.reader.Table(f.Slot).Filter.Types != nil, use)
+}
+
 // runFormula evaluates a formula for all members, and passes the values to the callback set, as
 // finishFormula does. The formula must not need other shards. runFormula records errors in the
 // reader.
 func (u *universe) runFormula(f *model.Formula, set func(row int, v float64)) {
-	u.reader.Fail(f.WithMachine(func(m *expr.Machine) error {
+	u.reader.Fail(u.withFormula(f, func(m *expr.Machine) error {
 		if err := localFunctions(u, m); err != nil {
 			return err
 		}

@@ -186,7 +186,7 @@ func (d *dayPass) segmentStarts(f *dayFormula, number uint32) (starts expr.Bits)
 
 // run evaluates a formula on d.segment, and passes the values to use, newest first.
 func (d *dayPass) run(f *dayFormula, use func(values []float64)) error {
-	return f.WithMachine(func(m *expr.Machine) error {
+	return d.universe.withFormula(f.Formula, func(m *expr.Machine) error {
 		if err := d.universe.budget.holdMachine(m); err != nil {
 			return err
 		}

@@ -191,7 +191,7 @@ func (l *linker) begin(role int) {
 	l.used = l.used[:0]
 	l.shape.AddNumber(int(unitKind))
 	l.shape.AddNumber(l.names.own)
-	l.shape.AddNumber(int(boolToInt(l.names.choosesTypes)))
+	l.shape.AddNumber(l.names.shapeNumber())
 	l.shape.AddNumber(role)
 }
 

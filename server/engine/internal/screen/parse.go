@@ -111,7 +111,7 @@ func (e *expressions) scan(q *protocol.Screen, catalog screenCatalog, kind progr
 	// Everything that affects the programs, except the constants, must be part of the shape.
 	s.AddNumber(int(kind))
 	s.AddNumber(catalog.own)
-	s.AddNumber(int(boolToInt(catalog.comparing(q).choosesTypes)))
+	s.AddNumber(catalog.comparing(q).shapeNumber())
 	// A condition compiles differently with notices; see expr.Item.Unknowns.
 	s.AddNumber(int(boolToInt(q.Notices)))
 	s.AddNumber(len(q.Select))

@@ -172,7 +172,7 @@ func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
 	if err := p.prepareFormulas(inner, u.Root.Catalog().ReadsOf(f)); err != nil {
 		return err
 	}
-	return f.WithMachine(func(m *expr.Machine) error {
+	return inner.withFormula(f, func(m *expr.Machine) error {
 		if err := p.computeFunctions(inner, m, nil); err != nil {
 			return err
 		}

@@ -143,24 +143,39 @@ func checkGroupingSpans(q *protocol.Groups, g *groupingProgram, names screenCata
 // program then leaves out the values of the types whose names state another span.
 type comparingCatalog struct {
 	screenCatalog
-	// choosesTypes is true if the request itself tells the reports of its table apart.
-	choosesTypes bool
+	// namesTypes is true if the request has report types.
+	namesTypes bool
+	// testsPeriods is true if the request instead tells the reports of its table apart by a
+	// condition.
+	testsPeriods bool
 }
 
 // OddTypes implements expr.Catalog.
-func (c comparingCatalog) OddTypes(slot int) []string {
-	if c.choosesTypes && slot == c.own {
+func (c comparingCatalog) OddTypes(slot int) []expr.OddType {
+	if c.namesTypes && slot == c.own {
 		return nil
 	}
 	return c.root.OddTypes(slot)
 }
 
+// TestsPeriods implements expr.Catalog.
+func (c comparingCatalog) TestsPeriods() bool { return c.testsPeriods }
+
+// shapeNumber distinguishes the catalogs that compile an expression differently.
+func (c comparingCatalog) shapeNumber() int {
+	return int(boolToInt(c.namesTypes) | boolToInt(c.testsPeriods)<<1)
+}
+
 // OddTypes implements expr.Catalog for the analyses of expressions, which compare nothing.
-func (screenCatalog) OddTypes(int) []string { return nil }
+func (screenCatalog) OddTypes(int) []expr.OddType { return nil }
+
+// TestsPeriods implements expr.Catalog.
+func (screenCatalog) TestsPeriods() bool { return false }
 
 // comparing returns the catalog with which the expressions of a screen are compiled.
 func (s screenCatalog) comparing(q *protocol.Screen) comparingCatalog {
-	return comparingCatalog{s, len(q.ReportTypes) > 0 || testsOf(q).matches != expr.PeriodTests{}}
+	namesTypes := len(q.ReportTypes) > 0
+	return comparingCatalog{s, namesTypes, !namesTypes && testsOf(q).matches != expr.PeriodTests{}}
 }
 
 // resolvedTypes stands for the report types of a ranking, which has resolved them itself.
