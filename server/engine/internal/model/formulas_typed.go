@@ -55,13 +55,13 @@ type typedDefinition struct {
 }
 
 // Indicator records nothing in the formula, which other queries are reading.
-func (d typedDefinition) Indicator(slot int, name string) (expr.Indicator, bool) {
-	return d.catalog.Operand(slot, name)
+func (t typedDefinition) Indicator(slot int, name string) (expr.Indicator, bool) {
+	return t.catalog.Operand(slot, name)
 }
 
-func (d typedDefinition) OddTypes(slot int) []expr.OddType {
-	if d.namesTypes && slot == d.Slot {
+func (t typedDefinition) OddTypes(slot int) []expr.OddType {
+	if t.namesTypes && slot == t.Slot {
 		return nil
 	}
-	return d.root.OddTypes(slot)
+	return t.root.OddTypes(slot)
 }
