@@ -34,6 +34,8 @@ type Formula struct {
 	// definition reads. tables is empty if the formula has its own universe.
 	spans  spanFacts
 	tables []tableUse
+	// oddSpans is spans without the assumption of compiler.inSeries.
+	oddSpans spanFacts
 	// program computes the formula by itself, and machines pools the machines that have loaded it.
 	program  *Program
 	machines sync.Pool
@@ -76,6 +78,8 @@ func Define(catalog Catalog, table, text string) (*Formula, error) {
 	isCondition := v.typ == Condition || aliased != nil && aliased.Formula.condition
 	f := &Formula{tree: tree, table: table, condition: isCondition, program: c.finish()}
 	f.names = c.appendNames(nil, tree.root)
+	f.oddSpans = c.spansOfItem(0)
+	c.inSeries, c.itemSpans = true, nil
 	f.spans = c.spansOfItem(0)
 	if !f.AcrossUniverse() {
 		f.tables = c.usesOfOperand(c.items[0].Tree.root).tables

@@ -61,6 +61,7 @@ func (s *SpanUse) Applies(constants []Constant) bool {
 // misreads periods whatever the report types are (mistakes.go).
 func SpanUses(catalog Catalog, items []Item, firstColumn int) (uses []SpanUse, err error) {
 	c := newCompiler(catalog, items)
+	c.inSeries = true
 	offset := 0
 	for i := range items {
 		c.constantOffsets = append(c.constantOffsets, offset)
@@ -290,7 +291,11 @@ func plainName(n *node) string { return canonicalText(&node{op: opName, table: n
 // spansOfFormula returns the facts that Define has found in a formula. They carry the name of the
 // formula, since a user may be allowed to read a formula but not its inputs.
 func (c *compiler) spansOfFormula(n *node, f *Formula) spanFacts {
-	facts := spanFacts{dimension: slices.Clone(f.spans.dimension), uses: slices.Clone(f.spans.uses), shifts: f.spans.shifts}
+	found := &f.oddSpans
+	if c.inSeries {
+		found = &f.spans
+	}
+	facts := spanFacts{dimension: slices.Clone(found.dimension), uses: slices.Clone(found.uses), shifts: found.shifts}
 	if len(facts.dimension)+len(facts.uses) == 0 && f.spans.mistake == nil {
 		return facts
 	}
@@ -357,7 +362,8 @@ func (c *compiler) applyOverTime(n *node, facts *spanFacts) {
 			}
 		}
 	case !clock.Monthly:
-		facts.settle(ownQuarters(n, clock).covers)
+		reading := ownQuarters(n, clock)
+		facts.settle(func(table Table, kind Kind) bool { return reading.covers(table, kind) && (c.inSeries || kind != Flow) })
 	case combinesWithinYears(n, clock):
 		quarterly := slices.DeleteFunc(slices.Clone(facts.dimension), func(p spanPower) bool { return p.table.Monthly })
 		facts.compare(quarterly, AcrossSteps)

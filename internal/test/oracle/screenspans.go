@@ -47,12 +47,15 @@ func (s *screened) spansOf(t *protocol.Table) (spans screen.Spans) {
 	}
 	spans.Mixed, spans.Overlap, spans.FlowsDiffer = len(all) > 1, len(listed) > 1, len(seen) > 1
 	spans.TotalsDiffer = quarterly && (len(seen) != 1 || !seen[12])
-	if quarterly && (len(named) == 0 || builtIn) && !spans.FlowsDiffer {
+	if quarterly && (len(named) == 0 || builtIn) {
+		if spans.FlowsDiffer {
+			seen = map[int]bool{3: true}
+		}
 		if len(seen) == 0 {
 			seen[months(t.DefaultReportType)] = true
 		}
 		spans.OddMonths = func(reportType string) int {
-			if seen[months(reportType)] {
+			if series.Has(reportType) || seen[months(reportType)] {
 				return 0
 			}
 			return months(reportType)

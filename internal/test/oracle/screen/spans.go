@@ -299,7 +299,16 @@ func (w *World) lengthsOverTime(t *term, l *lengths) {
 			l.misread = true
 		}
 	}
-	l.forget(func(table, kind string) bool { return w.isAmong(w.quarterKinds(t), table, kind) })
+	l.forget(func(table, kind string) bool {
+		return w.isAmong(w.quarterKinds(t), table, kind) && (kind != "flow" || !w.ofOddReports)
+	})
+}
+
+// oddLengths is lengths for reports of odd types, whose flows are never single quarters.
+func (w *World) oddLengths(t *term) lengths {
+	odd := *w
+	odd.ofOddReports = true
+	return odd.lengths(t)
 }
 
 // separates returns whether a term tells the lengths of a flow apart, by testing the period or the
@@ -343,7 +352,7 @@ func (r row) compared(t, group *term) any {
 
 // dependsOnOdd reports whether a term depends on the length of a report of an odd type.
 func (r row) dependsOnOdd(t, group *term) bool {
-	l := r.world.lengths(t)
+	l := r.world.oddLengths(t)
 	l.matter(l.scales, InCondition)
 	if group != nil {
 		l.forget(r.world.separates(group))
@@ -410,7 +419,7 @@ func (r row) mixesSteps(t *term) bool {
 		matters := t.isOpenTotal() || r.world.isAmong(r.quarterKinds, table, "flow")
 		if r.cadence() == Daily {
 			matters = slices.ContainsFunc(t.args, func(arg *term) bool {
-				return slices.ContainsFunc(r.world.lengths(arg).scales, func(s scaled) bool { return s.length == length{table, "flow", 0} })
+				return slices.ContainsFunc(r.world.oddLengths(arg).scales, func(s scaled) bool { return s.length == length{table, "flow", 0} })
 			})
 		}
 		if matters && seeSeveralSpans(append(r.steps(t), r.step(r.report)), table) {

@@ -36,6 +36,8 @@ type World struct {
 	HoldsEvents func(table string) bool
 	// InFormula is true if the expressions are those of stored formulas.
 	InFormula bool
+	// ofOddReports is set only in the copy that oddLengths makes.
+	ofOddReports bool
 	// Undecided, if not nil, is set when a result depends on what the specification leaves open.
 	Undecided *bool
 

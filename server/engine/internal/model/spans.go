@@ -149,18 +149,22 @@ func (r *Root) CheckPeriods(f *Formula, types []string) error {
 }
 
 // OddTypes returns the report types that a quarterly table's series does not list, and whose spans
-// differ from the span of the series or, without a series, of the default type. It returns nil if
-// CheckSpans can decide from the catalog.
+// differ from the span of the series or, without a series, of the default type. Beside a series of
+// several spans, which windows read as single quarters, that is any span but a quarter. It returns
+// nil if the table's default types decide.
 func (r *Root) OddTypes(slot int) (odd []expr.OddType) {
 	c := r.catalog
 	t := c.tables[slot]
 	shortest, longest := r.spanRange(slot, nil)
-	if t.Cadence.Monthly() || len(t.ReportTypes) > 0 || shortest != longest.Months {
+	if t.Cadence.Monthly() || len(t.ReportTypes) > 0 {
 		return nil
 	}
 	usual := cmp.Or(shortest, c.spanOf(slot, t.DefaultReportType))
+	if shortest != longest.Months {
+		usual = protocol.DefaultSpan
+	}
 	for _, name := range r.Types() {
-		if months := c.spanOf(slot, name); months != usual {
+		if months := c.spanOf(slot, name); months != usual && !c.seriesOf(slot).Has(name) {
 			odd = append(odd, expr.OddType{Name: name, Months: months})
 		}
 	}
