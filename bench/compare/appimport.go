@@ -42,8 +42,8 @@ func openAppImport(_ context.Context, t *trial) (meter, error) {
 		if err != nil {
 			return nil, err
 		}
-		// Compactions begin half a second after the last write. Otherwise they would count only as far
-		// as the checks of a build last longer.
+		// Compactions begin half a second after the last write. Otherwise they would count only
+		// as far as the checks of a build last longer.
 		settling, err := once(ctx, n.PID(), func(ctx context.Context) error { return n.awaitIdleFor(ctx, time.Second) })
 		if err != nil {
 			return nil, err

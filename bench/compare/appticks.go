@@ -113,9 +113,9 @@ func (a appScreen) checkAtFixedPrices(ctx context.Context, t *trial, n *appNode)
 	return a.check(ctx, t, n)
 }
 
-// averageScreen returns the screen that checks a formula with an exponential average. Releases start
-// such averages differently, so it takes only long histories, in which the start weighs less than
-// the tolerance, and its order does not depend on the formula.
+// averageScreen returns the screen that checks a formula with an exponential average. Releases
+// start such averages differently. So it takes only long histories, in which the start weighs less
+// than the tolerance, and its order does not depend on the formula.
 func averageScreen(formula string) appScreen {
 	return appScreen{columns: []string{formula}, tolerance: 1e-3, fields: func(rnd *rand.Rand) string {
 		return priceFields("count(close > 0, 400d) > 360 and close > "+upToTwice(rnd, 5), "close", formula)
