@@ -3,6 +3,7 @@ package engine_test
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -197,7 +198,7 @@ func TestWritesKeepTheMonthsThatTheyDoNotChange(t *testing.T) {
 		t.Fatalf("a month that no screen has read gives %v", err)
 	}
 	correct := func(stock int, day int64) { b.put("bars", 1, func() protocol.Report { return b.bar(stock, day) }) }
-	for name, write := range map[string]func(){
+	writes := map[string]func(){
 		"a tick":            func() { b.tick(1) },
 		"a new day":         b.addDay,
 		"a correction":      func() { correct(2, day) },
@@ -209,8 +210,10 @@ func TestWritesKeepTheMonthsThatTheyDoNotChange(t *testing.T) {
 		"a removal of one stock": func() {
 			b.apply(protocol.Write{Delete: &protocol.Delete{Table: "bars", Subjects: []string{marketKey(300)}}})
 		},
-	} {
-		write()
+	}
+	// In this order, the removal of later days takes all reports of the stocks that were listed last.
+	for _, name := range slices.Sorted(maps.Keys(writes)) {
+		writes[name]()
 		if err := screen(e.Quick(), day+2); err != nil {
 			t.Errorf("after %s: %v", name, err)
 		}

@@ -58,7 +58,7 @@ func (c *Chunk) noteEdit(before, after series.Summary, since int64, version uint
 		since = min(since, after.Newest.Date)
 	}
 	// A new chunk may replace another, as it does when a table is cleared.
-	if c.edits.last.draft == 0 || after.Reports == 0 {
+	if c.edits.last.draft == 0 {
 		since = series.Earliest
 	}
 	c.history, c.edits = version, c.edits.with(tableEdit{startOfEdit(since), version})
