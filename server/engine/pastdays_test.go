@@ -211,7 +211,7 @@ func TestWritesKeepTheMonthsThatTheyDoNotChange(t *testing.T) {
 			b.apply(protocol.Write{Delete: &protocol.Delete{Table: "bars", Subjects: []string{marketKey(300)}}})
 		},
 	}
-	// In this order, the removal of later days takes all reports of the stocks that were listed last.
+	// In this order, the removal of later days empties the stocks that were listed last.
 	for _, name := range slices.Sorted(maps.Keys(writes)) {
 		writes[name]()
 		if err := screen(e.Quick(), day+2); err != nil {

@@ -156,8 +156,8 @@ type compiler struct {
 	usesOf   map[*node]tableUses
 	// itemSpans memoizes spansOfItem. It is nil until it is needed.
 	itemSpans map[int]spanFacts
-	// inSeries makes the analysis of spans assume that the series lists the type of each report. The
-	// analysis for odd types must not, because their flows cannot be read as single quarters.
+	// inSeries makes the analysis of spans assume that the series lists the type of each report.
+	// The analysis for odd types must not, because their flows cannot be read as single quarters.
 	inSeries bool
 	// costs holds the cost of each outermost function over time, for one subject.
 	costs map[*node]float64
