@@ -121,7 +121,9 @@ func (m *Model) putChecked(index uint64, t *protocol.Table, columns []int, p *pr
 	}
 	for _, w := range reports {
 		if key := w.id.subject; m.subjects[key] == nil {
-			m.replaceKey(index, key, m.CurrentKey(key))
+			if m.strict {
+				m.replaceKey(index, key, m.CurrentKey(key))
+			}
 			for _, s := range m.freeKey(m.subjects, key) {
 				if o := m.importNamed(p.Import); o != nil {
 					o.keep(s)
@@ -287,7 +289,9 @@ func (m *Model) putSubjects(index uint64, p *protocol.PutSubjects, now int64) er
 		if old := next[u.Key]; old != nil {
 			s = *old
 		} else {
-			taken = append(taken, protocol.Renamed{From: s.Key, To: currentKeyIn(next, s.Key)})
+			if m.strict {
+				taken = append(taken, protocol.Renamed{From: s.Key, To: currentKeyIn(next, s.Key)})
+			}
 			steps = append(append(steps, step{id: subjectIdentity(s.Key)}), m.freeKey(next, s.Key)...)
 		}
 		own, was := *u, attributes{s, days[s.Key]}
