@@ -35,7 +35,7 @@ ROUNDS   ?= 100
 MINUTES  ?= 1
 SEED     ?= 0
 # The commit of the previous release.
-FROM     ?= 86ca348b
+FROM     ?= ae70b3f3
 CHECKS   ?= 1000
 SUM_ARGS ?=
 # SKIP is a pattern of test names to leave out.

@@ -177,7 +177,7 @@ type Write struct {
 	Survey string
 
 	// Level is the write level whose rules the write follows. The node that accepts the write sets
-	// it once all nodes support StrictLevel, and leaves it 0 before. Only log entries carry it.
+	// it. Only log entries carry it, and it is 0 in those from before StrictLevel.
 	Level uint64
 
 	// Removed is what a Remove or Rename did, filled when it is applied. It does not travel.

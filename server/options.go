@@ -32,7 +32,7 @@ type Options struct {
 	Cluster *Cluster
 	// Stream makes the node one of a cluster on an external log, instead of Cluster. Default nil.
 	Stream *Stream
-	// HoldRelease, such as "0.6.0", blocks the first write that would keep that release from
+	// HoldRelease, such as "0.7.0", blocks the first write that would keep that release from
 	// opening the data (docs/operate/upgrading.md). Default "": no write is blocked.
 	HoldRelease string
 	// Role is what a node that stands alone calls itself to clients. Default "standalone".

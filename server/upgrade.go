@@ -18,14 +18,15 @@ const (
 )
 
 // writeLevel returns the protocol.Write.Level of a write that this node accepts now. It never waits
-// for other nodes, so no write fails because its cluster is being upgraded.
+// for other nodes, so no write fails because its cluster is being upgraded. Every member follows
+// the rules of the base level.
 func (n *Node) writeLevel() uint64 {
 	level := n.o.Log.Release.MaxLevel()
 	if gate, replicated := n.log.(versionGate); replicated {
 		level = min(level, gate.EnabledLevel())
 	}
 	if level <= replica.BaseLevel || n.held.allowLevel(level) != nil {
-		return 0
+		return replica.BaseLevel
 	}
 	return level
 }

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
-	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
 func TestAStandaloneNodeHasTheNewRulesUnlessItIsHeld(t *testing.T) {
-	for hold, want := range map[upgradehold.Release]uint64{"": protocol.StrictLevel, upgradehold.Previous: 0} {
+	for hold, want := range map[upgradehold.Release]uint64{"": nextRelease.Level, upgradehold.Previous: replica.BaseLevel} {
 		o := onDisk(t)
+		o.Log.Release = nextRelease
 		o.HoldRelease = string(hold)
 		if got := openNode(t, o).writeLevel(); got != want {
 			t.Errorf("with the hold %q, writes have level %d, want %d", hold, got, want)

@@ -27,7 +27,7 @@ func (r *Raft) baseEnabled() bool { return r.levels.enabled.Load() >= BaseLevel 
 // baseStamp returns a write that no program below BaseLevel can decode, because it has a field that
 // the previous release added. All others reject it without an effect, since its table has no name.
 func baseStamp() *protocol.Write {
-	return &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{RowsTable: protocol.NoSetting}}}}
+	return &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Overdue: protocol.NoSetting}}}}
 }
 
 // errNoOffer marks the failure to learn the level of a peer.

@@ -78,7 +78,7 @@ func TestAMemberThatIsTooOldGetsNoEntriesAndStopsNoWrites(t *testing.T) {
 		t.Errorf("the upgraded member has the tables %+v, and the value %v", tables, old.value("while it is down"))
 	}
 	old.stop()
-	if writes := writesOf(t, old, stamped); len(writes) != 2 || writes[1].Tables.Tables[0].RowsTable == "" {
+	if writes := writesOf(t, old, stamped); len(writes) != 2 || writes[1].Tables.Tables[0].Overdue == "" {
 		t.Errorf("an older program can decode the entry %+v", writes)
 	}
 	if writes := writesOf(t, old, plain); len(writes) != 1 {

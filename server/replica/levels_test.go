@@ -101,13 +101,13 @@ func TestNewKindWaitsForAllMembers(t *testing.T) {
 }
 
 func TestANewClusterHasItsLevelBeforeTheFirstWrite(t *testing.T) {
-	c := lone(t, options())
-	for _, n := range []*node{c.master(), c.grow(options())} {
-		if n.EnabledLevel() != protocol.StrictLevel {
+	c := lone(t, supporting(newLevel))
+	for _, n := range []*node{c.master(), c.grow(supporting(newLevel))} {
+		if n.EnabledLevel() != newLevel {
 			t.Errorf("a node has level %d", n.EnabledLevel())
 		}
 	}
-	held := options()
+	held := supporting(newLevel)
 	held.HoldRelease = string(upgradehold.Previous)
 	if level := lone(t, held).master().EnabledLevel(); level != replica.BaseLevel {
 		t.Errorf("a held cluster has level %d", level)

@@ -16,28 +16,13 @@ const (
 	// support it (base.go), so these writes wait for no member.
 	BaseLevel = upgradehold.PreviousLevel
 	// maxLevel is the level of this release, which is BaseLevel or one more.
-	maxLevel = protocol.StrictLevel
+	maxLevel = BaseLevel
 )
 
 // isNewKind reports whether the previous release cannot apply a write, or would apply it
 // differently. It is called for every write, so it must be cheap.
 func isNewKind(w *protocol.Write) bool {
-	if w.Tables == nil {
-		return w.Subjects != nil && w.Subjects.ReuseKeys || w.Rename != nil && w.Rename.ReuseKeys
-	}
-	return slices.ContainsFunc(w.Tables.Tables, hasNewSetting) || hasNewFormula(w.Tables.Tables)
-}
-
-// hasNewSetting reports whether the previous release would reject a setting of a table, or an
-// option of one of its formulas or saved screens.
-func hasNewSetting(t protocol.Table) bool {
-	isNewFormula := func(f protocol.Formula) bool { return f.Fresh == protocol.FreshNone }
-	isNewScreen := func(s protocol.SavedScreen) bool {
-		lacksKnownAt := len(s.Dates) > 0 && s.Known == protocol.KnownUnsaid && !s.Screen.KnownAt.Given
-		return lacksKnownAt || s.Screen.Fresh == protocol.FreshNone
-	}
-	return t.Overdue != "" || t.Forecasts || t.NoForecasts ||
-		slices.ContainsFunc(t.Formulas, isNewFormula) || slices.ContainsFunc(t.Screens, isNewScreen)
+	return w.Tables != nil && hasNewFormula(w.Tables.Tables)
 }
 
 // hasNewFormula reports whether the previous release would reject a formula of some tables. If that

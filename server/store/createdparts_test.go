@@ -104,8 +104,14 @@ func TestPartsSurviveACrash(t *testing.T) {
 	must(t, s.Close())
 }
 
-func TestKilledStoreWithPartsOpens(t *testing.T) {
-	s := mustOpen(t, "lone-killed", memOptions(unpack(t, "../testdata/formats/parts/lone-killed.tar.gz")))
+func TestKilledStoreWithPartsOpens(t *testing.T) { checkStoredParts(t, "parts", "lone-killed") }
+
+// Release 0.7.0 is the first that leaves parts in a store that it has closed cleanly.
+func TestClosedStoreWithPartsOpens(t *testing.T) { checkStoredParts(t, "parts-closed", "lone-clean") }
+
+// checkStoredParts checks that the only import of a fixture lists all its reports, in parts.
+func checkStoredParts(t *testing.T, fixture, name string) {
+	s := mustOpen(t, name, memOptions(unpack(t, "../testdata/formats/"+fixture+"/"+name+".tar.gz")))
 	imports, err := s.Imports()
 	if err != nil || len(imports) != 1 {
 		t.Fatalf("imports: %+v, %v", imports, err)

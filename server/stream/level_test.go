@@ -1,9 +1,12 @@
 package stream_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
@@ -77,30 +80,58 @@ func (w *world) strict(n *server.Node) bool {
 	return err != nil
 }
 
-func TestANewClusterHasTheNewRulesWhileANodeIsDown(t *testing.T) {
+func TestANewClusterHasItsLevelWhileANodeIsDown(t *testing.T) {
 	w := trial(t)
-	nodes, _ := w.serveTwoShards()
+	nodes, _ := w.serveTwoShards(func(all []server.Options) {
+		all[0].Log.Release, all[1].Log.Release = nextRelease, nextRelease
+	})
 	w.must(nodes[1].Close())
-	if !w.strict(nodes[0]) {
-		t.Error("the first write follows the old rules")
+	w.must(w.define(nodes[0], "new"))
+}
+
+func TestAHeldClusterFollowsTheRulesOfTheBaseLevel(t *testing.T) {
+	w := trial(t)
+	nodes, _ := w.serveTwoShards(holdNextRelease)
+	if !w.strict(nodes[0]) || !w.strict(nodes[1]) {
+		t.Error("a held cluster follows the rules of an earlier level")
 	}
 }
 
-func TestAClusterGetsTheNewRulesWhenItsLastHoldEnds(t *testing.T) {
+// holdNextRelease makes all nodes those of nextRelease, and holds their upgrade.
+func holdNextRelease(all []server.Options) {
+	for i := range all {
+		all[i].Log.Release, all[i].HoldRelease = nextRelease, string(upgradehold.Previous)
+	}
+}
+
+func TestAClusterEnablesItsLevelWhenItsLastHoldEnds(t *testing.T) {
 	w := trial(t)
 	var options []server.Options
-	nodes, _ := w.serveTwoShards(func(all []server.Options) {
-		all[0].HoldRelease, all[1].HoldRelease = string(upgradehold.Previous), string(upgradehold.Previous)
+	var enabled atomic.Bool
+	nodes, _ := w.serveTwoShards(holdNextRelease, func(all []server.Options) {
+		for i := range all {
+			all[i].Logger = slog.New(slog.NewTextHandler(levelWatcher{&enabled}, nil))
+		}
 		options = all
 	})
 	for i := range nodes {
-		if w.strict(nodes[0]) || w.strict(nodes[1]) {
-			t.Fatal("a held cluster follows the new rules")
+		if enabled.Load() {
+			t.Fatal("a held cluster has enabled the level")
 		}
 		options[i].HoldRelease = ""
 		nodes[i] = w.reopen(nodes[i], options[i])
 	}
-	wait.Until(w, "the new rules apply", func() bool { return w.strict(nodes[0]) && w.strict(nodes[1]) })
+	wait.Until(w, "the level is enabled without a write that needs it", enabled.Load)
+}
+
+// levelWatcher is a log that notes whether a node has enabled a write level.
+type levelWatcher struct{ enabled *atomic.Bool }
+
+func (l levelWatcher) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte("a write level is enabled")) {
+		l.enabled.Store(true)
+	}
+	return len(line), nil
 }
 
 func TestTheFirstCatalogDoesNotWaitForOtherShards(t *testing.T) {

@@ -1,3 +1,3 @@
 """The version, which is that of the repository (internal/base/version/VERSION)."""
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"

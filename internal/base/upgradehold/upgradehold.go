@@ -9,10 +9,10 @@ import (
 )
 
 // Previous is the previous release. It changes after each release, and so does PreviousLevel.
-const Previous Release = "0.6.0"
+const Previous Release = "0.7.0"
 
 // PreviousLevel is the highest write level of the previous release.
-const PreviousLevel = 19
+const PreviousLevel = 20
 
 // Release is the release at which a node is held. The zero value holds nothing.
 type Release string

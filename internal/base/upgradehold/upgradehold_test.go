@@ -12,7 +12,7 @@ func TestWhatAHoldBlocks(t *testing.T) {
 		valid, base, next bool
 	}{
 		{release: "", valid: true},
-		{release: "0.5.0", base: true, next: true},
+		{release: "0.6.0", base: true, next: true},
 		{release: upgradehold.Previous, valid: true, next: true},
 		{release: "0.100.0"},
 	} {

@@ -48,6 +48,7 @@ load() {
 	send -XPOST -d '{"id":"acked:24","data":{"1672502400":[1024]}}' "$at:$HTTP/data/v1/save?id=1"
 	load_version3 "$at"
 	load_level20 "$at"
+	load_release7 "$at"
 }
 
 # load_version3 ADDRESS: writes what needs version 3 of the table and subject records.
@@ -70,6 +71,20 @@ load_level20() {
 	send -XPOST -d '{"table":"prices","rows":[{"subject":"price:004","report_date":"2024-04-01","close":null},
 		{"subject":"price:004","report_date":"2024-04-02","close":7}]}' "$rows"
 	send -XPOST -d '{"table":"prices","rows":[{"subject":"price:004","report_date":"2024-04-02","declare_date":"2024-04-03","close":7}]}' "$rows"
+}
+
+# load_release7 ADDRESS: writes the rest of what release 0.7.0 added: the settings of age, former keys, a reused key that a saved screen
+# names, and added topics.
+load_release7() {
+	local api=$1:$HTTP/api/v2
+	send -XPOST -d '[{"name":"estimates","cadence":"day","overdue":"never","forecasts":true,"indicators":[{"id":"eps"}]},
+		{"name":"prices","overdue":"30d","formulas":[{"id":"place","expression":"rank(close)","fresh":"none"}],
+		"screens":[{"name":"listed","universe":{"subjects":["price:011"]},"columns":["close"],"fresh":"none"},
+		{"name":"monthly","columns":["close"],"at":["2024-01-31","2024-02-29"]}]}]' "$api/tables"
+	send -XPOST -d '{"from":"price:011","to":"renamed:011"}' "$api/subjects/rename"
+	send -XPOST -d '{"from":"price:012","to":"renamed:012"}' "$api/subjects/rename"
+	send -XPOST -d '[{"subject":"price:011","name":"Took the key"}]' "$api/subjects?reuse_keys=true"
+	send -XPOST -d '[{"subject":"price:003","topics":["added"]}]' "$api/subjects"
 }
 
 # expect ADDRESS: notes what the node there answers, which must be what every node before it did.
