@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -119,7 +120,7 @@ func (mb *modelBackend) read(m *oracle.Model, c operation.Call) error {
 		table := *m.Catalog().Tables[0]
 		table.Screens = mb.screens
 		*r = protocol.Resolution{Applied: m.Applied(), Request: c.Request.(*protocol.Resolve).Request}
-		return r.Request.ResolveSaved([]*protocol.Table{&table}, nil)
+		return savedscreen.ResolveBacktest(&r.Request, []*protocol.Table{&table}, nil)
 	case *protocol.Catalog:
 		*r = *m.Catalog()
 	case *protocol.ImportList:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -129,7 +130,7 @@ func (g *grantedSearch) resolveUpTo(ctx context.Context, index int) error {
 		if err != nil {
 			return err
 		}
-		members := q.Members()
+		members := savedscreen.Members(&q.Screen)
 		if !slices.ContainsFunc(g.universes, func(known protocol.Screen) bool { return enduser.Same(&known, &members) }) {
 			g.universes = append(g.universes, members)
 		}

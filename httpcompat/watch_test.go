@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/test/testcerts"
@@ -47,7 +48,7 @@ func (m modelSource) follow(ctx context.Context, f *watch.Feed) (err error) {
 		err = m.b.calls().Query(ctx, q, &r)
 		page = protocol.RankingPage(&r)
 	} else if q := *f.Query().(*protocol.Screen); q.Saved != "" {
-		err = q.ResolveSaved(nil, nil) // the model has none
+		err = savedscreen.Resolve(&q, nil, nil) // the model has none
 	} else {
 		err = m.b.calls().Screen(ctx, &q, page)
 	}

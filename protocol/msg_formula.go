@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/base/timespan"
 )
 
 // FeatureFormulas is the HELLO feature for Table.Formulas, Table.Screens, Indicator.Format,
@@ -58,7 +58,7 @@ func (f *Formula) Check() error {
 		}
 	}
 	if f.Fresh != "" && f.Fresh != FreshNone {
-		if _, _, err := lex.ParseAge(f.Fresh); err != nil {
+		if _, _, err := timespan.ParseAge(f.Fresh); err != nil {
 			return Errorf(CodeBadRequest, "fresh: %v, or none", err)
 		}
 	}

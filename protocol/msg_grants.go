@@ -14,15 +14,3 @@ func isForEndUser(m Message) bool {
 	q, ok := m.(Screening)
 	return ok && q.Question().EndUserRows > 0
 }
-
-// Members returns a screen that has the universe of s, and lets every member pass. It keeps only
-// the columns and parameters that the option Among needs. s must be resolved.
-func (s *Screen) Members() Screen {
-	members := *s
-	members.Where, members.Filters, members.Select, members.Only = "", nil, nil, nil
-	members.Sort, members.TopPer, members.TopPerFirst, members.TopPerSkips = nil, TopPer{}, false, 0
-	members.Offset, members.Limit, members.Notices = 0, All, false
-	members.Columns = members.neededColumns()
-	members.Params = usedParams(s.Params, &members)
-	return members
-}

@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"reflect"
 	"time"
-
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
 // FeatureParams is the feature of HELLO for Screen.Params and Screen.Permitted.
@@ -70,12 +68,6 @@ func (p *Params) UnmarshalJSON(text []byte) error {
 		*p = ""
 	}
 	return err
-}
-
-// overrideParams merges the given parameters into s.Params. The screen's own values serve as
-// defaults.
-func (s *Screen) overrideParams(given Params) {
-	s.Params = Params(lex.MergeParams(string(s.Params), string(given), Expressions(s)))
 }
 
 // Expressions returns all expressions of a screen, of a request that embeds a screen, or of a

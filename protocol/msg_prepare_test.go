@@ -70,22 +70,6 @@ func TestAPreparedQueryThatBreaksTheProtocolIsRefused(t *testing.T) {
 	}
 }
 
-func TestAChangeOfAScreenReplacesWhatItGives(t *testing.T) {
-	base := Screen{Where: "a > 1", At: At(5), KnownAt: At(6), Offset: 3, Limit: 4, Today: true}
-	if got := (&ScreenChange{}).Screen(base); cmp.Diff(base, got, equal) != "" {
-		t.Errorf("no change makes %+v", got)
-	}
-	all := ScreenChange{At: At(0), KnownAt: At(1), Whose: UniverseOfDay, Offset: Some(0), Limit: Some(9)}
-	if got, want := all.Screen(base), (Screen{Where: "a > 1", At: At(0), KnownAt: At(1), Limit: 9}); cmp.Diff(want, got, equal) != "" {
-		t.Errorf("the change makes %+v", got)
-	}
-	dates := ScreenChange{Dates: []int64{7, 8}, Known: KnownByDay}
-	many := dates.Backtest(base)
-	if single := many.Single(1); many.At.Given || many.Replies() != 2 || dates.Replies() != 2 || single.At != At(8) || single.KnownAt != At(6) {
-		t.Errorf("two dates make %+v", many)
-	}
-}
-
 func TestAChangeReplacesWhatItGivesAndNothingElse(t *testing.T) {
 	base := Ranking{Field: "assets", Order: Ascending, Offset: 5, Limit: 7}
 	for _, c := range []struct {

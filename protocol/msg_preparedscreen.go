@@ -57,35 +57,6 @@ const (
 // Replies returns the number of responses to the execution. An error ends the responses early.
 func (s *ScreenChange) Replies() int { return max(len(s.Dates), 1) }
 
-// Screen returns q with the change applied, except for Numbers and Texts.
-func (s *ScreenChange) Screen(q Screen) Screen {
-	if s.At.Given {
-		q.At = s.At
-	}
-	if s.KnownAt.Given {
-		q.KnownAt = s.KnownAt
-	}
-	if s.Whose != UniverseAsPrepared {
-		q.Today = s.Whose == UniverseOfToday
-	}
-	if s.Params != "" {
-		q.overrideParams(s.Params)
-	}
-	q.Offset = s.Offset.Or(q.Offset)
-	q.Limit = s.Limit.Or(q.Limit)
-	return q
-}
-
-// Backtest returns the backtest of q at the dates of the change. Like Screen, it does not apply
-// Numbers and Texts.
-func (s *ScreenChange) Backtest(q Screen) Backtest {
-	b := Backtest{Screen: s.Screen(q), Dates: s.Dates, Known: s.Known, Lag: s.Lag}
-	// A backtest must leave At unset, so drop the prepared At. If the change itself gives both At
-	// and Dates, its At is kept, and makes the backtest invalid.
-	b.At = s.At
-	return b
-}
-
 // AppendTo appends the message.
 func (e *ExecuteScreen) AppendTo(dst []byte) []byte { return executeScreenLayout.appendTo(dst, e) }
 

@@ -4,11 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"reflect"
 	"slices"
-	"strconv"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
@@ -117,123 +114,6 @@ func FindSaved(tables []*Table, name string) (*Table, *SavedScreen, error) {
 		}
 	}
 	return nil, nil, Errorf(CodeNotFound, "unknown saved screen %.80q%s", name, suggest.Hint(name, slices.Values(names)))
-}
-
-// Today returns the first second of the current day in the market zone of a table, as a report date
-// of that day.
-type Today func(*Table) int64
-
-// ResolveSaved replaces a request that names a saved screen with the definition of that screen.
-// Whatever the request sets, such as dates, offset and limit, overrides the definition. A request
-// without Saved is unchanged.
-//
-// The result is a single screen if it has no Dates, and it shares memory with the tables. It keeps
-// the request's Filters and Select. With Select, it drops the columns that are not needed.
-func (b *Backtest) ResolveSaved(tables []*Table, today Today) error {
-	if b.Saved == "" {
-		return nil
-	}
-	t, saved, err := findPermitted(tables, b.Saved, b.Permitted)
-	if err != nil {
-		return err
-	}
-	if b.Table != "" && b.Table != t.Name && b.Table != strconv.FormatUint(uint64(t.Number), 10) {
-		return Errorf(CodeBadRequest, "saved screen %q is about table %q, not %.80q", b.Saved, t.Name, b.Table)
-	}
-	q := saved.Screen
-	if b.EndUserRows > 0 {
-		q.Columns = withNeutralNames(t, &q)
-		confined, err := restrictToEndUser(b.Screen, t, &q)
-		if err != nil {
-			return err
-		}
-		b.Screen = confined
-	}
-	if err := q.override(&b.Screen); err != nil {
-		return err
-	}
-	q.Table = cmp.Or(b.Table, t.Name)
-	q.Offset = cmp.Or(b.Offset, q.Offset)
-	q.Limit = cmp.Or(b.Limit, q.Limit)
-	q.Notices = b.Notices
-	if b.At.Given || len(b.Dates) > 0 {
-		q.At = b.At
-	} else {
-		b.Dates = saved.Dates
-	}
-	if b.KnownAt.Given || b.Known != KnownUnsaid {
-		q.KnownAt = b.KnownAt
-	} else {
-		b.Known, b.Lag = saved.Known, saved.Lag
-	}
-	b.Screen = q
-	if q.KnownAt.Given && b.Known == KnownUnsaid {
-		b.Known = KnownByDay
-	}
-	switch {
-	case len(b.Dates) > 0:
-		// A backtest applies Known at each of its dates.
-	case q.At.Given:
-		return b.SetKnowledge(b.Known, b.Lag)
-	case b.Known == KnownAtDate && b.Lag < 0:
-		// Without a date, a delay counts from the end of today. Any other relative limit lies in
-		// the future, so it hides nothing.
-		b.KnownAt = At(today(t) + int64(b.Lag+1)*SecondsPerDay - 1)
-	}
-	return nil
-}
-
-// override applies a request to the definition s of a saved screen: its sort, universe, parameters,
-// filters and selected columns. It fails if the request sets a field that cannot be overridden.
-func (s *Screen) override(by *Screen) error {
-	// Clear every field that a request may set. The rest must then be encoded like an empty Screen.
-	rest := *by
-	rest.Table, rest.Saved, rest.Params, rest.Permitted, rest.Notices = "", "", "", nil, false
-	rest.At, rest.KnownAt, rest.Offset, rest.Limit = Instant{}, Instant{}, 0, 0
-	rest.Topic, rest.Subjects, rest.Selection = "", nil, Selection{}
-	rest.Sort, rest.Only, rest.Filters, rest.Select = nil, nil, nil, nil
-	rest.TopPerFirst, rest.TopPerSkips = false, 0
-	if !reflect.ValueOf(&rest).Elem().IsZero() && !bytes.Equal(rest.AppendTo(nil), new(Screen).AppendTo(nil)) {
-		return Errorf(CodeBadRequest,
-			"saved screen %q: only at, known_at, offset, limit, sort, universe and params can be overridden",
-			by.Saved)
-	}
-	if len(by.Sort) > 0 {
-		s.Sort = by.Sort
-	}
-	if by.Topic != "" || len(by.Subjects) > 0 || by.Selection != (Selection{}) {
-		s.Topic, s.Subjects, s.Selection = by.Topic, by.Subjects, by.Selection
-	}
-	s.Only, s.Filters, s.Select = by.Only, by.Filters, by.Select
-	s.TopPerFirst, s.TopPerSkips = by.TopPerFirst, by.TopPerSkips
-	given := by.Params
-	if len(s.Select) > 0 {
-		s.Columns = s.neededColumns()
-	}
-	if given == "" && s.Params == "" {
-		return nil
-	}
-	if len(s.Select) > 0 {
-		given = Params(lex.WithoutUnused(string(given), string(s.Params), Expressions(s)))
-	}
-	s.overrideParams(given)
-	return nil
-}
-
-// ResolveSaved is like Backtest.ResolveSaved, for a request at one date. It fails if the result
-// would have several dates.
-func (s *Screen) ResolveSaved(tables []*Table, today Today) error {
-	b := Backtest{Screen: *s}
-	if err := b.ResolveSaved(tables, today); err != nil {
-		return err
-	}
-	if len(b.Dates) > 0 {
-		return Errorf(CodeBadRequest,
-			"saved screen %q has %d dates: give one in at, or run it as a screen at many dates",
-			s.Saved, len(b.Dates))
-	}
-	*s = b.Screen
-	return nil
 }
 
 var (

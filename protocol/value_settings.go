@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/base/timespan"
 )
 
 // FeatureSettings is the feature of HELLO for Table.Keep, ReportTypes, Amendments and Splits, for
@@ -43,7 +43,7 @@ func CheckOverdue(text string) error {
 	if text == "" || text == NoSetting || text == OverdueNever {
 		return nil
 	}
-	if _, _, err := lex.ParseAge(text); err != nil {
+	if _, _, err := timespan.ParseAge(text); err != nil {
 		return errors.New("expected a span of at most 100 years, such as 30d, 6m, 2q or 1y, or never, or none for the default")
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/delays"
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -84,7 +85,7 @@ func (s *scratch) queryOf(m protocol.Message) protocol.Message {
 		}
 	case *protocol.ExecuteScreen:
 		if s.executed.screen != nil {
-			return &protocol.Backtest{Screen: m.Screen(*s.executed.screen.Screen()), Dates: m.Dates}
+			return &protocol.Backtest{Screen: override.Screen(*s.executed.screen.Screen(), &m.ScreenChange), Dates: m.Dates}
 		}
 	}
 	return m

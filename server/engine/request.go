@@ -6,7 +6,9 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
@@ -134,7 +136,7 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		return r.list(e, rt, &scope)
 	case *protocol.Resolution:
 		*response = protocol.Resolution{Applied: rt.Applied(), Request: r.message.(*protocol.Resolve).Request}
-		return response.Request.ResolveSaved(rt.Catalog().CopyTables(), sc.today(rt))
+		return savedscreen.ResolveBacktest(&response.Request, rt.Catalog().CopyTables(), sc.today(rt))
 	case *protocol.LongQueries:
 		*response = protocol.LongQueries{Applied: rt.Applied(), Queries: e.longQueries(r.message)}
 	case *protocol.Catalog:
@@ -175,7 +177,7 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job, asked protoco
 		}
 	}
 	if r.screen != nil && r.screenChange.Params != "" { // they may name other subjects
-		asked = new(r.screenChange.Screen(r.screen.Query))
+		asked = new(override.Screen(r.screen.Query, r.screenChange))
 	}
 	if asked.Question().Notices {
 		sc.outset.note(sc.engine)

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -78,7 +78,7 @@ type backtestSource struct {
 
 func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, matches *protocol.PanelBatch, each func() error) error {
 	part := *q
-	part.Params = usedParams(q)
+	part.Params = override.UsedParams(q)
 	part.Columns = slices.Concat(b.audited, q.Columns)
 	if q.Notices {
 		b.screened = &part
@@ -88,16 +88,11 @@ func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenR
 
 func (b *backtestSource) Panel(q *protocol.Panel, batch *protocol.PanelBatch, each func() error) error {
 	part := *q
-	part.Params = usedParams(q)
+	part.Params = override.UsedParams(q)
 	return b.run(&request{op: protocol.OpPanel, message: &part, response: batch, each: each})
 }
 
 func (b *backtestSource) Splits() backtest.Splits { return b.splits }
-
-// usedParams returns the parameters of a request that has only some of a backtest's expressions.
-func usedParams(q protocol.Screening) protocol.Params {
-	return protocol.Params(lex.MergeParams(string(q.Question().Params), "", protocol.Expressions(q)))
-}
 
 // priceColumn finds the indicator or formula that a request names as its price.
 func priceColumn(c *model.Catalog, q *protocol.Returns) (price expr.Column, ok bool) {

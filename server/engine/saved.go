@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
+	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -37,12 +38,12 @@ func fillSaved(rt *derived.Root, sc *scratch, q protocol.Screening) (protocol.Sc
 		return nil, notSaved(&q.Screen, "groups")
 	case *protocol.Panel: // it has its own dates and knowledge, and all matches
 		b, own := protocol.Backtest{Screen: q.Screen, Dates: []int64{0}, Known: protocol.KnownLatest}, *q
-		if err := b.ResolveSaved(rt.Catalog().CopyTables(), sc.today(rt)); err != nil {
+		if err := savedscreen.ResolveBacktest(&b, rt.Catalog().CopyTables(), sc.today(rt)); err != nil {
 			return nil, err
 		}
 		own.Screen = b.Screen
 		own.Sort, own.TopPer, own.Offset, own.Limit = q.Sort, q.TopPer, q.Offset, q.Limit
-		own.Params = protocol.Params(lex.MergeParams(string(b.Params), "", protocol.Expressions(&own)))
+		own.Params = override.UsedParams(&own)
 		return &own, screen.CheckParams(&b)
 	case *protocol.Backtest:
 		if len(q.Dates) == 0 { // it is rejected: a client must know how many responses follow
@@ -50,15 +51,10 @@ func fillSaved(rt *derived.Root, sc *scratch, q protocol.Screening) (protocol.Sc
 		}
 	}
 	own := operation.Copy(q)
-	if err := own.(savedResolver).ResolveSaved(rt.Catalog().CopyTables(), sc.today(rt)); err != nil {
+	if err := savedscreen.Resolve(own, rt.Catalog().CopyTables(), sc.today(rt)); err != nil {
 		return nil, err
 	}
 	return own, nil
-}
-
-// savedResolver is a request that can name a saved screen.
-type savedResolver interface {
-	ResolveSaved([]*protocol.Table, protocol.Today) error
 }
 
 // notSaved rejects a saved screen in a kind of request that cannot run one.

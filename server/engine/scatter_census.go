@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
@@ -154,7 +155,7 @@ func (j *job) singleScreen(asked protocol.Screening) *protocol.Screen {
 	}
 	single := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt}
 	if j.screen != nil {
-		executed := j.screenChange.Screen(*q)
+		executed := override.Screen(*q, j.screenChange)
 		single.At, single.KnownAt = executed.At, executed.KnownAt
 	}
 	return &single

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
@@ -51,7 +52,7 @@ func (r *request) short() bool {
 	}
 	s := *r.message.(*protocol.Screen)
 	if r.screen != nil {
-		s = r.screenChange.Screen(s)
+		s = override.Screen(s, r.screenChange)
 	}
 	limit := protocol.PageRows(s.Limit, s.Named())
 	return !s.Notices && s.Saved == "" && s.TopPer.By == "" && s.Offset <= maxQuickPartRows-limit

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
@@ -115,7 +116,7 @@ func spellOutDefaults(c *operation.Call) {
 	asked, isScreen := c.Request.(protocol.Screening)
 	if execution, ok := c.Request.(*protocol.ExecuteScreen); ok {
 		prepared := *c.Prepared.(*protocol.Screen)
-		if single := execution.Screen(prepared); len(execution.Dates) > 0 {
+		if single := override.Screen(prepared, &execution.ScreenChange); len(execution.Dates) > 0 {
 			execution.Known = execution.Known.For(&single)
 		} else if !single.KnownAt.Given {
 			execution.KnownAt = single.At

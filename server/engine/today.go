@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/base/wallclock"
+	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -70,7 +71,7 @@ func (p *plan) until(e *Engine) protocol.Instant { return model.EndOfTomorrow(p.
 
 // today returns the days from which the delays of saved screens count. All shards of a job get the
 // same days.
-func (s *scratch) today(rt *derived.Root) protocol.Today {
+func (s *scratch) today(rt *derived.Root) savedscreen.Today {
 	return func(t *protocol.Table) int64 {
 		slot, _ := rt.Catalog().Find(t.Name) // The table is of this catalog.
 		return rt.Catalog().Today(slot, (*screenSource)(s).Now(), s.zoneDays)

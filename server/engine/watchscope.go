@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -75,7 +76,7 @@ func (t *tracker) resolveWatched(rt *derived.Root, q *protocol.Screen, scope *im
 		scope.Valid = func() bool { return sameCatalog() && zone.Day(t.e.now()) == day }
 		return day
 	}
-	if err := b.ResolveSaved(rt.Catalog().CopyTables(), today); err != nil {
+	if err := savedscreen.ResolveBacktest(&b, rt.Catalog().CopyTables(), today); err != nil {
 		return nil, err
 	}
 	if len(b.Dates) > 0 || b.At.Given || b.KnownAt.Given && b.Known != protocol.KnownAtDate {

@@ -3,15 +3,12 @@ package lex
 import (
 	"strconv"
 	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/timespan"
 )
 
 // scales has the power of ten of each suffix of a number. m is a month.
 var scales = map[string]int{"%": -2, "k": 3, "K": 3, "M": 6, "b": 9, "B": 9, "T": 12, "万": 4, "亿": 8}
-
-// MaxSpan returns how many of a unit make 100 years; 0 = it is no unit.
-func MaxSpan(unit byte) int {
-	return [...]int{0, 36_525, 5_217, 1_200, 400, 100}[1+strings.IndexByte("dwmqy", unit)]
-}
 
 // number reads a number with its suffix, or a span.
 func (l *Lexer) number(t *Token) (err error) {
@@ -27,7 +24,7 @@ func (l *Lexer) number(t *Token) (err error) {
 	if strings.HasPrefix(l.text[l.pos:], "%") {
 		suffix = "%"
 	}
-	if l.pos += len(suffix); l.pos == whole+1 && MaxSpan(l.text[whole]) > 0 {
+	if l.pos += len(suffix); l.pos == whole+1 && timespan.Max(l.text[whole]) > 0 {
 		return l.span(t, whole)
 	}
 	found := l.text[t.Pos:l.pos]
@@ -77,7 +74,7 @@ func (l *Lexer) digitAt(on int) bool {
 func (l *Lexer) span(t *Token, unit int) error {
 	n, err := strconv.Atoi(l.text[t.Pos:unit])
 	t.Kind, t.Number, t.Unit = Span, float64(n), l.text[unit]
-	if err != nil || n < 1 || n > MaxSpan(t.Unit) {
+	if err != nil || n < 1 || n > timespan.Max(t.Unit) {
 		return errorAt(t.Pos, "found %q, expected a span from 1 month, quarter, year or day to 100 years", l.text[t.Pos:l.pos])
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/base/timespan"
 )
 
 // value reads a literal, a name, a call or brackets.
@@ -207,7 +208,7 @@ func (p *parser) wholeNumber(args *arguments) error {
 	if err != nil {
 		return err
 	}
-	n := int(max(min(p.tok.Number, float64(lex.MaxSpan('d'))), 0))
+	n := int(max(min(p.tok.Number, float64(timespan.Max('d'))), 0))
 	if p.tok.Kind != lex.Number || float64(n) != p.tok.Number || args.span.N == 0 && n > MaxDecimals || negative && args.span.N > 0 {
 		return p.unexpected("a whole number")
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
+	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -78,7 +79,7 @@ func (b *Board) Judge(request protocol.Message) protocol.Staleness {
 	return w.verdict
 }
 
-// today implements protocol.Today.
+// today implements savedscreen.Today.
 func (b *Board) today(t *protocol.Table) int64 {
 	zone, _ := marketzone.Load(t.MarketZone) // without its data, the days are those of UTC
 	return zone.Day(b.now)
@@ -93,7 +94,7 @@ func (b *Board) resolved(request protocol.Message) protocol.Message {
 	case *protocol.Backtest:
 		q = *m
 	}
-	if q.Saved == "" || q.ResolveSaved(b.tables, b.today) != nil {
+	if q.Saved == "" || savedscreen.ResolveBacktest(&q, b.tables, b.today) != nil {
 		return request
 	}
 	return &q

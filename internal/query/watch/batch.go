@@ -5,9 +5,9 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -147,7 +147,7 @@ func (b *batch) widen(scope *impact.Scope, union []string) protocol.Message {
 func membersOf(q protocol.Screen) *protocol.Screen {
 	q.Where, q.Filters, q.Sort = "", nil, nil
 	q.Columns, q.Select = append(slices.Clip(q.Columns), protocol.ScreenColumn{As: conditionColumn, Of: "0"}), []string{conditionColumn}
-	q.Params = protocol.Params(lex.MergeParams(string(q.Params), "", protocol.Expressions(&q)))
+	q.Params = override.UsedParams(&q)
 	return &q
 }
 

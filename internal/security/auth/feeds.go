@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/security/tableaccess"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -33,7 +34,7 @@ func (u *User) HideFeeds(ctx context.Context, l *protocol.FeedList, catalog func
 	for i := range l.Feeds {
 		f := &l.Feeds[i]
 		roles := u.Roles
-		if len(u.Tables) > 0 && (f.Table == "" || !c.HasTable(u.Tables, f.Table)) {
+		if len(u.Tables) > 0 && (f.Table == "" || !tableaccess.Permits(c.Tables, u.Tables, f.Table)) {
 			roles = 0
 		}
 		if roles&(protocol.RoleRead|protocol.RolePeer) == 0 {
@@ -46,7 +47,7 @@ func (u *User) HideFeeds(ctx context.Context, l *protocol.FeedList, catalog func
 	}
 	l.Delays = slices.Clone(l.Delays)
 	for i := range l.Delays {
-		if d := &l.Delays[i]; len(u.Tables) > 0 && !c.HasTable(u.Tables, d.Table) {
+		if d := &l.Delays[i]; len(u.Tables) > 0 && !tableaccess.Permits(c.Tables, u.Tables, d.Table) {
 			hide(&d.Stale.Message) // it may have the date of a report
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/security/tableaccess"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -92,7 +93,7 @@ func (c *Check) table(u *User, ref string) (err error) {
 			return err
 		}
 	}
-	if c.known != nil && c.known.HasTable(u.Tables, ref) {
+	if c.known != nil && tableaccess.Permits(c.known.Tables, u.Tables, ref) {
 		return nil
 	}
 	return protocol.Errorf(protocol.CodeForbidden, "user %s may not use table %.80q, only %s", u.Name, ref, strings.Join(u.Tables, ", "))
@@ -148,7 +149,7 @@ func (u *User) Hide(ctx context.Context, response protocol.Message, source Sourc
 		}
 	case *protocol.Catalog:
 		if u != nil && len(u.Tables) > 0 && u.Roles&protocol.RoleAdmin == 0 {
-			r.Restrict(u.Tables)
+			r.Tables = tableaccess.Restrict(r.Tables, u.Tables)
 		}
 	}
 	return nil

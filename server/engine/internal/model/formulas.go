@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/base/timespan"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -194,7 +194,7 @@ func (d *definition) setFresh(compiled *expr.Formula, text string) (err error) {
 	}
 	d.Dated = true
 	if text != "" {
-		d.Fresh.N, d.Fresh.Unit, err = lex.ParseAge(text)
+		d.Fresh.N, d.Fresh.Unit, err = timespan.ParseAge(text)
 	}
 	return err
 }

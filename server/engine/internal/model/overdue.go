@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/base/timespan"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -71,7 +71,7 @@ func (c *Catalog) OverdueAfter(slot int) (age expr.Span, limited bool) {
 func (c *Catalog) AgeLimit(slot int) (age expr.Span) {
 	switch t := c.tables[slot]; {
 	case t.Overdue != "":
-		age.N, age.Unit, _ = lex.ParseAge(t.Overdue) // The write has checked it.
+		age.N, age.Unit, _ = timespan.ParseAge(t.Overdue) // The write has checked it.
 		return age
 	case t.Cadence == protocol.CadenceDay:
 		return expr.Span{N: overdueDaily, Unit: 'd'}

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/base/timespan"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
@@ -86,7 +86,7 @@ func datedFrom(day int64) string { return `report_date >= date("` + pit.DayText(
 
 // parseAge parses the option "fresh".
 func parseAge(text string) (expr.Span, error) {
-	n, unit, err := lex.ParseAge(text)
+	n, unit, err := timespan.ParseAge(text)
 	if err != nil {
 		return expr.Span{}, validate.BadRequest("fresh: %v, or %s", err, protocol.FreshNone)
 	}

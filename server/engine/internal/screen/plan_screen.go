@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
@@ -175,13 +176,13 @@ func (p Plan) Execute(prepared *Prepared, change *protocol.ScreenChange, done *i
 		return validate.BadRequest("top_per_first: not allowed in a prepared screen")
 	}
 	if len(change.Dates) > 0 {
-		q := change.Backtest(prepared.Query)
+		q := override.Backtest(prepared.Query, change)
 		return p.Backtest(&q, done, r, send)
 	}
 	if change.Known != protocol.KnownUnsaid || change.Lag != 0 {
 		return validate.BadRequest("known: allowed only in a screen at many dates")
 	}
-	execution.single = change.Screen(prepared.Query)
+	execution.single = override.Screen(prepared.Query, change)
 	return p.Screen(&execution.single, r)
 }
 

@@ -1,17 +1,31 @@
-package protocol
+package savedscreen
 
 import (
 	"cmp"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/query/override"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
+
+// Members returns a screen that has the universe of s, and lets every member pass. It keeps only
+// the columns and parameters that the option Among needs. s must be resolved.
+func Members(s *protocol.Screen) protocol.Screen {
+	members := *s
+	members.Where, members.Filters, members.Select, members.Only = "", nil, nil, nil
+	members.Sort, members.TopPer, members.TopPerFirst, members.TopPerSkips = nil, protocol.TopPer{}, false, 0
+	members.Offset, members.Limit, members.Notices = 0, protocol.All, false
+	members.Columns = neededColumns(&members)
+	members.Params = override.UsedParams(&members)
+	return members
+}
 
 // neededColumns returns the columns that the screen selects, filters by, or uses in another needed
 // expression, in their original order. It does not parse the expressions of the other columns. If
 // Select or Filters has an unknown name, it returns all columns, so that the node's error message
 // can suggest any of them.
-func (s *Screen) neededColumns() []ScreenColumn {
+func neededColumns(s *protocol.Screen) []protocol.ScreenColumn {
 	n := columnNeeds{columns: s.Columns, needed: make([]bool, len(s.Columns))}
 	for _, name := range s.Select {
 		if !n.addNamed(name) {
@@ -28,7 +42,7 @@ func (s *Screen) neededColumns() []ScreenColumn {
 	for _, key := range s.Sort {
 		n.addUsed(key.Of, s.Columns)
 	}
-	kept := make([]ScreenColumn, 0, n.count)
+	kept := make([]protocol.ScreenColumn, 0, n.count)
 	for i, c := range s.Columns {
 		if n.needed[i] {
 			kept = append(kept, c)
@@ -40,7 +54,7 @@ func (s *Screen) neededColumns() []ScreenColumn {
 // columnNeeds collects the needed columns of a screen. Adding a column also adds every column that
 // it uses.
 type columnNeeds struct {
-	columns []ScreenColumn
+	columns []protocol.ScreenColumn
 	needed  []bool
 	count   int
 }
@@ -48,7 +62,7 @@ type columnNeeds struct {
 // addNamed adds the column that results show under the given name, and reports whether there is
 // such a column.
 func (c *columnNeeds) addNamed(name string) bool {
-	i := slices.IndexFunc(c.columns, func(column ScreenColumn) bool { return cmp.Or(column.As, column.Of) == name })
+	i := indexShownAs(c.columns, name)
 	if i >= 0 {
 		c.add(i)
 	}
@@ -73,10 +87,21 @@ func (c *columnNeeds) add(i int) {
 
 // addUsed adds the columns that an expression refers to. visible is the prefix of the columns that
 // the expression can see.
-func (c *columnNeeds) addUsed(expression string, visible []ScreenColumn) {
+func (c *columnNeeds) addUsed(expression string, visible []protocol.ScreenColumn) {
 	lex.EachPlainName(expression, func(name string) {
-		if i := slices.IndexFunc(visible, func(column ScreenColumn) bool { return column.As == name }); i >= 0 {
+		if i := indexNamed(visible, name); i >= 0 {
 			c.add(i)
 		}
 	})
+}
+
+// indexNamed returns the index of the column that has the given name in As, or -1.
+func indexNamed(columns []protocol.ScreenColumn, name string) int {
+	return slices.IndexFunc(columns, func(c protocol.ScreenColumn) bool { return c.As == name })
+}
+
+// indexShownAs returns the index of the column that results show under the given name, or -1. A
+// column without a name is shown under its expression.
+func indexShownAs(columns []protocol.ScreenColumn, name string) int {
+	return slices.IndexFunc(columns, func(c protocol.ScreenColumn) bool { return cmp.Or(c.As, c.Of) == name })
 }
