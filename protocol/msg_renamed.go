@@ -2,8 +2,10 @@ package protocol
 
 import (
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 )
@@ -58,6 +60,32 @@ func (s *SubjectUpdate) ReplaceFormerKeys() {
 // FormerKeyWrite is the Detail of the bad request with which a node rejects a write under a former
 // key. A FeedWrite is never rejected for this reason: it takes the key for a new subject.
 const FormerKeyWrite = "former key"
+
+// formerKeyMessage begins the message of an error with the Detail FormerKeyWrite. Gateways read the
+// keys from the errors of all releases, so the text must not change.
+const formerKeyMessage = "subject %q was renamed to %q"
+
+// FormerKeyError returns the error that rejects a write under a former key. Its message ends with
+// the remedy, which may be empty.
+func FormerKeyError(r Renamed, remedy string) *Error {
+	err := Errorf(CodeBadRequest, formerKeyMessage+", so use that key%s", r.From, r.To, remedy)
+	err.Detail = FormerKeyWrite
+	return err
+}
+
+// RenamedInError returns the keys that an error of FormerKeyError names, even if it was wrapped or
+// has crossed the network. ok is false for any other error.
+func RenamedInError(err error) (r Renamed, ok bool) {
+	if !IsFormerKeyWrite(err) {
+		return Renamed{}, false
+	}
+	message := err.Error()
+	start := max(strings.Index(message, `subject "`), 0)
+	if _, err := fmt.Sscanf(message[start:], formerKeyMessage, &r.From, &r.To); err != nil {
+		return Renamed{}, false
+	}
+	return r, true
+}
 
 // IsFormerKeyWrite reports whether an error has the Detail FormerKeyWrite.
 func IsFormerKeyWrite(err error) bool {

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"testing"
 )
@@ -61,5 +62,17 @@ func TestAWatchKeepsItsRenamedKeysUntilTheNextPage(t *testing.T) {
 			t.Fatalf("page %d: a %s gave %+v, %v", i, event.Kind, have, err)
 		}
 		sent = next
+	}
+}
+
+func TestTheKeysOfAFormerKeyErrorCanBeRead(t *testing.T) {
+	for _, want := range []Renamed{{From: "us:FB", To: "us:META"}, {From: `a" was renamed to "b`, To: `苹果\\`}} {
+		sent := AsError(fmt.Errorf("shard 2: %w", FormerKeyError(want, "; or else")))
+		if got, ok := RenamedInError(sent); !ok || got != want {
+			t.Errorf("%v: %+v, %t", sent, got, ok)
+		}
+	}
+	if got, ok := RenamedInError(Errorf(CodeBadRequest, formerKeyMessage, "a", "b")); ok {
+		t.Errorf("an error without the detail: %+v", got)
 	}
 }

@@ -89,7 +89,10 @@ func (r *Root) FormerHolders(key string) []uint32 {
 }
 
 // Resolve returns the subject that a read names by a key: the subject that has the key, or else the
-// one that had it. A key that several subjects have had names none of them. Writes use Find.
+// subject that had it. A key that several subjects have had names none of them. Writes use Find.
+//
+// This is the only rule by which the engine follows a former key. It knows no users: what a
+// restricted user may learn from it is decided by auth.SubjectFilter.
 func (r *Root) Resolve(key string) (uint32, bool) {
 	if n, ok := r.Find(key); ok {
 		return n, true
@@ -103,14 +106,15 @@ func (r *Root) Resolve(key string) (uint32, bool) {
 // CurrentKey returns the key of the subject that a former key names. ok is false for a key that is
 // current or unknown.
 func (r *Root) CurrentKey(former string) (key string, ok bool) {
-	holders := r.FormerHolders(former)
-	if len(holders) != 1 {
+	// Writes ask for every subject, so most keys must cost only this look-up.
+	if len(r.FormerHolders(former)) == 0 {
 		return "", false
 	}
-	if _, taken := r.Find(former); taken {
+	number, exists := r.Resolve(former)
+	if !exists || r.Key(number) == former {
 		return "", false
 	}
-	return r.Key(holders[0]), true
+	return r.Key(number), true
 }
 
 // Renamed returns the distinct former keys in a list with their current keys, in byte order. It

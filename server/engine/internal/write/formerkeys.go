@@ -76,9 +76,7 @@ func checkCurrent(rt *model.Root, remedy, key string) error {
 	if !isFormer {
 		return nil
 	}
-	err := protocol.Errorf(protocol.CodeBadRequest, "subject %q was renamed to %q, so use that key%s", key, current, remedy)
-	err.Detail = protocol.FormerKeyWrite
-	return err
+	return protocol.FormerKeyError(protocol.Renamed{From: key, To: current}, remedy)
 }
 
 // withFormerKeys returns tags whose former keys are exactly the given keys.
