@@ -1,11 +1,11 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
-	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -13,16 +13,56 @@ import (
 
 // hide returns a node's response without what the client may not see. The node has hidden nothing,
 // because its user is the gateway.
-func (f *front) hide(ctx context.Context, client *wire.Conn, op protocol.Op, payload []byte) ([]byte, error) {
-	response := op.Operation().Reply()
+func (f *front) hide(ctx context.Context, c *slowCall, payload []byte) ([]byte, error) {
+	op := c.h.Op
+	request, response := op.Operation().Request(), op.Operation().Reply()
+	if err := request.Decode(c.payload); err != nil {
+		return nil, err
+	}
 	if err := response.Decode(payload); err != nil { // not CodeProtocol, which would blame the client
 		return nil, protocol.Errorf(protocol.CodeInternal, "a node's response to %s is malformed: %v", op, err)
 	}
-	u, _ := client.Identity().(*auth.User)
-	if err := u.Hide(ctx, response, operation.Handler(f.g.Call)); err != nil {
+	u, _ := c.conn.Identity().(*auth.User)
+	if err := u.Hide(ctx, request, response, f.Unrestricted()); err != nil {
 		return nil, err
 	}
 	return response.AppendTo(nil), nil
+}
+
+// Unrestricted returns the reader that finds what a restricted user may see.
+func (f *front) Unrestricted() auth.Source { return operation.Handler(f.g.Call) }
+
+// hideErrorLater takes over a call whose rejection may name a subject that its user may not see.
+// Finding that out takes another request, for which the handler of replies must not wait. It
+// returns false for any other call, which still belongs to the caller.
+func (c *call) hideErrorLater() bool {
+	if c.Err != nil || c.Reply.Code != protocol.CodeBadRequest {
+		return false
+	}
+	f, conn := c.f, c.conn
+	user, _ := conn.Identity().(*auth.User)
+	if !user.Restricted() {
+		return false
+	}
+	rejection := &protocol.Error{Code: c.Reply.Code}
+	if rejection.Decode(bytes.Clone(c.Reply.Payload)) != nil || !user.HidesError(rejection) {
+		return false
+	}
+	// The call keeps its token, so a drain waits for it, and the context ends with the connection.
+	go func() {
+		defer c.release()
+		h := protocol.RequestHeader{ID: c.id, Op: c.Op}
+		defer func() {
+			if p := recover(); p != nil {
+				f.Rescue(conn, &c.token, &h, p)
+			}
+		}()
+		ctx, cancel := f.Deadline(conn, &h, f.Now())
+		defer cancel()
+		err := user.Filter(f.Unrestricted()).HideInError(ctx, rejection)
+		f.Deliver(conn, &c.token, c.id, f.AppendError(nil, f.Shared(), c.id, err), false)
+	}()
+	return true
 }
 
 // An event loop cannot wait for a node, so it matches the names and numbers of tables by a copy of

@@ -117,6 +117,7 @@ func (r *recipient) Replied(replied []*transport.AsyncCall) (w transport.Waker) 
 				if c.passBundle() {
 					w = (*wire.Conn)(r)
 				}
+			case c.hideErrorLater():
 			case a.Err != nil || len(a.Reply.Payload) <= longReply || !c.passLater():
 				short = append(short, c)
 			}

@@ -104,7 +104,7 @@ func (f *front) forward(ctx context.Context, c *slowCall) {
 	defer bufpool.Put(r.Payload)
 	payload := r.Payload
 	if auth.Hides(c.h.Op) && r.Code == protocol.CodeOK {
-		payload, err = f.hide(ctx, c.conn, c.h.Op, payload)
+		payload, err = f.hide(ctx, c, payload)
 	}
 	if err == nil {
 		payload, err = downgrade(c.conn, c.h.Op, r.Code, payload)

@@ -7,6 +7,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
@@ -174,11 +175,35 @@ func (a *access) call(ctx context.Context, c operation.Call) (uint64, error) {
 	if !a.permitsAll(c.Op) && c.Op.Writes() {
 		ctx = auth.WithUser(ctx, a.user.Name) // for the audit log of the node
 	}
+	if c.Op == protocol.OpPanel && a.user.Restricted() {
+		c.Each = a.filterBatches(ctx, c.Response.(*protocol.PanelBatch), c.Each)
+	}
 	applied, err := a.callServer(ctx, c)
-	if err == nil && auth.Hides(c.Op) {
-		err = a.user.Hide(ctx, c.Response, a.direct)
+	switch {
+	case err != nil:
+		err = a.user.Filter(a.direct).HideInError(ctx, err)
+	case auth.Hides(c.Op):
+		err = a.user.Hide(ctx, c.Request, c.Response, a.direct)
 	}
 	return applied, err
+}
+
+// filterBatches returns a function that hides what the user may not see of a panel's current batch,
+// and then calls each.
+func (a *access) filterBatches(ctx context.Context, batch *protocol.PanelBatch, each func() error) func() error {
+	filter := a.user.Filter(a.direct)
+	return func() (err error) {
+		// The filter's reads are queries of their own, and the panel waits for them.
+		running.From(ctx).Idle(func() {
+			lookup := running.Begin(ctx, running.Origin{})
+			defer lookup.End()
+			err = filter.HideInBatch(lookup, batch)
+		})
+		if err != nil {
+			return err
+		}
+		return each()
+	}
 }
 
 // callServer passes a call to the backend without checks.

@@ -173,11 +173,14 @@ func (s *scratch) answer(ctx context.Context, n *Node, op protocol.Op, m protoco
 		to = n
 	}
 	applied, err := to.Call(ctx, c)
-	if err == nil && auth.Hides(op) && s.conn != nil {
-		u, _ := s.conn.Identity().(*auth.User)
-		err = u.Hide(ctx, c.Response, n)
+	if s.conn == nil || err == nil && !auth.Hides(op) {
+		return c.Response, applied, err
 	}
-	return c.Response, applied, err
+	u, _ := s.conn.Identity().(*auth.User)
+	if err != nil {
+		return c.Response, applied, u.Filter(n).HideInError(ctx, err)
+	}
+	return c.Response, applied, u.Hide(ctx, m, c.Response, n)
 }
 
 // encodeOnly returns the scratch's result for a query whose answer is only encoded.

@@ -7,6 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -46,3 +47,6 @@ func (f *front) ServePanel(ctx context.Context, c *wire.Conn, h *protocol.Reques
 	})
 	return cmp.Or(closed, err)
 }
+
+// Unrestricted returns the node, from which the listener learns what a user may see of a panel.
+func (f *front) Unrestricted() auth.Source { return f.node }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -27,6 +28,8 @@ const (
 // sets call.Each to call send, which waits for the client until its context ends.
 type panelService interface {
 	ServePanel(ctx context.Context, c *Conn, h *protocol.RequestHeader, call operation.Call, send func(context.Context) error) error
+	// Unrestricted returns the reader that finds the subjects which a restricted user may see.
+	Unrestricted() auth.Source
 }
 
 // panels has the panels that are in progress.
@@ -157,8 +160,14 @@ func (p *panel) stream(service panelService) (last []byte, err error) {
 	)
 	if err = p.collect(ctx, &q); err == nil {
 		call := operation.Call{Op: protocol.OpPanel, Request: &q, Response: &batch}
-		err = service.ServePanel(ctx, p.c, &p.h, call, func(ctx context.Context) (err error) {
-			if last, err = p.encode(ctx, &batch); err == nil && batch.More {
+		user, _ := p.c.Identity().(*auth.User)
+		filter := user.Filter(service.Unrestricted())
+		err = service.ServePanel(ctx, p.c, &p.h, call, func(query context.Context) (err error) {
+			// The filter's reads are queries of their own, and not a part of the panel.
+			if err := filter.HideInBatch(ctx, &batch); err != nil {
+				return err
+			}
+			if last, err = p.encode(query, &batch); err == nil && batch.More {
 				p.send(last)
 				last = nil
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -23,6 +24,8 @@ type paneling struct {
 }
 
 func (*paneling) Speaks(op protocol.Op) bool { return op == protocol.OpPing || op == protocol.OpPanel }
+
+func (*paneling) Unrestricted() auth.Source { return nil }
 
 func (p *paneling) ServePanel(ctx context.Context, c *Conn, _ *protocol.RequestHeader, call operation.Call, send func(context.Context) error) error {
 	b := call.Response.(*protocol.PanelBatch)

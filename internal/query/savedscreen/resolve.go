@@ -75,6 +75,12 @@ func ResolveBacktest(b *protocol.Backtest, tables []*protocol.Table, today Today
 	if err := applyRequest(&q, &b.Screen); err != nil {
 		return err
 	}
+	if len(b.Permitted) > 0 {
+		// The request's parameters and sort can lead the saved expressions to any subject.
+		if err := tableaccess.CheckOtherSubjects(new(q)); err != nil {
+			return err
+		}
+	}
 	q.Table = cmp.Or(b.Table, t.Name)
 	q.Offset = cmp.Or(b.Offset, q.Offset)
 	q.Limit = cmp.Or(b.Limit, q.Limit)

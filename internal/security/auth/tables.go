@@ -69,7 +69,7 @@ func (c *Check) request(u *User, op protocol.Op, m protocol.Message) error {
 	if uses.Unread != nil { // a newer node may accept it, with the tables in its rest
 		return protocol.Errorf(protocol.CodeBadRequest, "an expression is malformed: %v", uses.Unread)
 	}
-	return nil
+	return tableaccess.CheckOtherSubjects(m)
 }
 
 // wrapped checks the query inside a request.
@@ -124,7 +124,8 @@ func tableOf(m protocol.Message) (table string, ok bool) {
 	return "", false
 }
 
-// Hides reports whether Hide may change the response of an operation.
+// Hides reports whether Hide may change the response of an operation. The batches of panels and the
+// errors of writes go through a SubjectFilter instead.
 func Hides(op protocol.Op) bool {
 	return op == protocol.OpFeeds || op == protocol.OpTables || op == protocol.OpExplain
 }
@@ -138,38 +139,21 @@ type Source interface {
 // Hide removes from a response what the user may not see: of feeds, see HideFeeds; of the catalog,
 // the definitions of other tables, unless the user may change them. It fails for the explanation of
 // a subject that the user may not see.
-func (u *User) Hide(ctx context.Context, response protocol.Message, source Source) error {
+func (u *User) Hide(ctx context.Context, request, response protocol.Message, source Source) error {
 	switch r := response.(type) {
 	case *protocol.FeedList:
 		return u.HideFeeds(ctx, r, source.Catalog)
 	case *protocol.Explanation:
-		// A subject with a report in the screen's table is in a permitted table.
-		if u != nil && len(u.Tables) > 0 && !r.Reported {
-			return u.checkSubject(ctx, r.Subject.Subject, source)
-		}
+		return u.Filter(source).checkExplained(ctx, request.(*protocol.Explain), r)
 	case *protocol.Catalog:
-		if u != nil && len(u.Tables) > 0 && u.Roles&protocol.RoleAdmin == 0 {
+		if u.Restricted() && u.Roles&protocol.RoleAdmin == 0 {
 			r.Tables = tableaccess.Restrict(r.Tables, u.Tables)
 		}
 	}
 	return nil
 }
 
-// checkSubject returns the error for an unknown subject, unless the subject has a report in one of
-// the user's tables.
-func (u *User) checkSubject(ctx context.Context, key string, source Source) error {
-	var found protocol.SubjectList
-	// A search puts the subjects with this key first.
-	if err := source.Subjects(ctx, &protocol.ListSubjects{Query: key, Permitted: u.Tables}, &found); err != nil {
-		return err
-	}
-	if slices.ContainsFunc(found.Subjects, func(s *protocol.Subject) bool { return s.Key == key }) {
-		return nil
-	}
-	return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q", key)
-}
-
 // Restricts reports whether a guard has a user who is restricted to tables.
 func Restricts(g *Guard) bool {
-	return slices.ContainsFunc(g.users.Load().all, func(u *User) bool { return len(u.Tables) > 0 })
+	return slices.ContainsFunc(g.users.Load().all, (*User).Restricted)
 }

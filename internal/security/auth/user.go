@@ -23,6 +23,9 @@ type User struct {
 // Revoked reports whether the users file has changed so that credentials must be shown again.
 func (u *User) Revoked() bool { return u.revoked.Load() }
 
+// Restricted reports whether the user may use only some tables. A nil user may use all.
+func (u *User) Restricted() bool { return u != nil && len(u.Tables) > 0 }
+
 // Free returns the operations that the user may ask whatever their message says, a bit for each;
 // all others go through Guard.Permit.
 func (u *User) Free() uint64 { return u.free }
