@@ -32,7 +32,7 @@ func (q *queryPart) mergeRanking() error {
 		if err := q.satisfy(q.query, &q.change, q.sc, q.x); err != nil {
 			return err
 		}
-	} else if !q.Root.Partial(q.Slot) { // otherwise only its own subjects have reports, and a topic keeps its index
+	} else if !q.Root.Partial(q.Slot) { // otherwise picking leaves out the other subjects, and a topic keeps its index
 		q.keepOwned()
 	}
 	if err := q.formulas(); err != nil {

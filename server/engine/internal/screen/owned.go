@@ -33,6 +33,9 @@ const maxOwnedSets = 64
 
 // partitionOwned is like partition, but keeps only the subjects that this shard owns. A query on a
 // single node keeps all subjects.
+//
+// Every list of the subjects of all shards must pass through here. The absence of reports does not
+// exclude a subject of another shard, because the query may have borrowed its series for of().
 func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 	if m.owned == nil {
 		m.partition(subjects)

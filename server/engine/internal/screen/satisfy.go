@@ -62,16 +62,14 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 	if c.Dates.Empty {
 		// No report counts, so no subject can satisfy the condition.
 		numbers = nil
-	} else if u.Share != nil {
-		// A shard evaluates only its own subjects.
-		numbers = u.Root.AppendOwned(nil, numbers)
 	}
 	u.openRanking(c, numbers)
 	// openRanking has divided the list itself into blocks. Switch to chunks if the members are
 	// dense enough, so that the condition shares the cached columns of screens.
-	u.members.partition(numbers)
+	u.members.partitionOwned(numbers, "")
+	ownSubjects := u.members.count()
 	// Estimate how many subjects of all shards have a report, from the fraction on this shard.
-	countReporting := func() int { return u.budget.countReporting() * totalSubjects / max(len(numbers), 1) }
+	countReporting := func() int { return u.budget.countReporting() * totalSubjects / max(ownSubjects, 1) }
 	const dates = 1
 	return u.budget.checkCost(s.compiler.cost(program), totalSubjects, dates, countReporting)
 }
@@ -92,14 +90,15 @@ func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) 
 }
 
 // AppendReported appends to dst those of a ranking's distinct subjects that have a report which
-// counts. It uses only the table, the filter and the dates of c.
+// counts. A shard appends only subjects that it owns. AppendReported uses only the table, the
+// filter and the dates of c.
 func (s *Service) AppendReported(ctx context.Context, view View, c *Condition, dst, numbers []uint32) ([]uint32, error) {
 	u := s.idleUniverse()
 	defer s.release(u)
 	view.Host = fixedHost(0)
 	u.start(ctx, view)
 	u.openRanking(c, numbers)
-	u.members.partition(numbers)
+	u.members.partitionOwned(numbers, "")
 	u.beginMarking()
 	for i := 0; i < u.Blocks() && u.reader.Proceed(); i++ {
 		// The column cache is left out, because the evaluation of the ranking's formula would
