@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -78,6 +79,21 @@ func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 		masks:   slices.Clone(m.masks),
 		chunks:  slices.Clone(m.chunks),
 		chunked: m.chunked,
+	}
+}
+
+// mustBeOwned panics if a query on several shards has a member that belongs to another shard.
+func (s *subjectBlock) mustBeOwned() {
+	u := s.universe
+	if u.Share == nil {
+		return
+	}
+	for row := range s.Members.Rows {
+		// A chunk without a mask also has rows of no subject, whose key is empty.
+		number := s.Number(row)
+		if key := u.Root.Key(number); key != "" && !u.Root.Owns(number) {
+			panic(fmt.Sprintf("screen: the member %q belongs to another shard", key))
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/bits"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -262,6 +263,9 @@ func (u *universe) beginBlock(i int) *subjectBlock {
 		block.begin(u, listBlockChunk, u.members.list[first:min(first+expr.BlockSize, len(u.members.list))])
 		block.first = first
 		block.Members = expr.FirstBits(block.Len)
+	}
+	if invariants.Enabled {
+		block.mustBeOwned()
 	}
 	return block
 }
