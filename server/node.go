@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -108,7 +109,7 @@ func Open(o Options) (_ *Node, err error) {
 	closers = append(closers, st.Close, o.connectShards(st))
 	d.KeepBallast()
 	var replies *warmStart
-	if o.ReplyBytes >= 0 {
+	if o.ReplyBytes >= 0 && o.Engine.Disabled&caches.Replies == 0 {
 		replies = openWarmStart(&o, st) // before anything is applied
 		closers = append(closers, replies.close)
 	}

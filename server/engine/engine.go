@@ -24,6 +24,7 @@ import (
 	lru "github.com/hashicorp/golang-lru"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/cursor"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/internal/sys/priority"
@@ -93,6 +94,8 @@ type Options struct {
 	// PrivateNames reports whether some reader may not see all subjects. Errors and notices then
 	// suggest no keys, topics or kinds of tags. Default: all readers may.
 	PrivateNames func() bool
+	// Disabled turns caches and accelerators off, for tests and benchmarks. It changes no result.
+	Disabled caches.Set
 
 	blockRows, draftBytes int // of tests; see series.Shapes.SetBlockRows and write.Config
 }
@@ -135,6 +138,7 @@ type Engine struct {
 	bursts      priority.Bursts // of large writes; guarded by applying
 	scratch     sync.Pool
 	versions    *versions.Table
+	switches    *caches.Switches
 	derived     *derived.Manager
 	screens     *screen.Service
 	queries     *running.Scheduler
@@ -178,10 +182,12 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 		e.clock = o.Clock.Now
 	}
 	shared := &model.Dictionaries{PrivateNames: o.PrivateNames}
+	shared.Switches.Off = o.Disabled
+	e.switches = &shared.Switches
 	shared.Shapes.SetBlockRows(o.blockRows)
 	e.pager = series.NewPager(o.Blocks, &shared.Shapes, e.readSeries)
 	e.derived = derived.NewManager(o.viewLimits(), &e.root, e.settle, e.pager, &shared.Shapes)
-	e.screens = screen.NewService(o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), o.panelCost(), e.maxValues)
+	e.screens = screen.NewService(e.switches, o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), o.panelCost(), e.maxValues)
 	e.screens.TimeIndex().GrowTo(int(o.maxIndexBytes()))
 	e.derived.Evaluate, e.queries = e.screens.EvaluateView, e.newScheduler(&o)
 	e.writer = write.New(write.Config{

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 )
 
@@ -20,8 +21,8 @@ func (e *Engine) ScreenChunks() {
 	e.screens.TimeIndex().DropOnLookup(func() bool { return rnd.IntN(100) == 0 })
 }
 
-// CompileTogether makes the engine compile all expressions of a screen together.
-func (e *Engine) CompileTogether() { e.screens.NeverLink() }
+// UsedCaches returns the caches that have served a query.
+func (e *Engine) UsedCaches() caches.Set { return e.switches.Used() }
 
 // LiveUpdates returns how many results of live pages were decided by their changed subjects.
 func (e *Engine) LiveUpdates() int { return e.screens.LiveUpdates() }
@@ -115,3 +116,8 @@ func (e *Engine) ForgetSearchIndex() { e.searchIndex.chunks = nil }
 
 // LimitKeptBytes lowers the memory limit of the roots that nobody holds.
 func (e *Engine) LimitKeptBytes(bytes int) { e.kept.maxBytes = bytes }
+
+// CachedBytes returns the memory of the columns of screens, and that of the derived views.
+func (e *Engine) CachedBytes() (columns, views int) {
+	return e.screens.CachedBytes(), e.root.Load().ViewBytes()
+}

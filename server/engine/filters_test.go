@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -150,7 +151,9 @@ func TestOtherRequestsRejectFiltersAndSelect(t *testing.T) {
 // 0.5.0 compiles each screen as one program.
 func TestLinkedScreensBorrowSeriesInTheOrderOfOneProgram(t *testing.T) {
 	a := openApplication(t, layout{shards: 3, split: allSplit}, 1)
-	a.shares[1].CompileTogether()
+	if err := a.disable(1, caches.Linking); err != nil {
+		t.Fatal(err)
+	}
 	columns := []protocol.ScreenColumn{
 		{As: "cached", Of: `of("s11", close)`},
 		{As: "uncached", Of: `of("s12", if(status = "none", 0, close))`},

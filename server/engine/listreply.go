@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -60,7 +61,7 @@ func (e *Engine) NewLists() *Lists {
 // Query.
 func (l *Lists) Find(payload []byte) (applied uint64, ok bool) {
 	q := &l.asked
-	if !q.Read(payload) {
+	if !l.e.switches.On(caches.DirectPath) || !q.Read(payload) {
 		return 0, false
 	}
 	rt := l.e.current()
@@ -111,6 +112,9 @@ func (p *plan) resolveOrder(k *protocol.Ranking, v *listView) error {
 
 // Execute is Find for a prepared query with a change.
 func (l *Lists) Execute(p *Prepared, c *protocol.Change) (applied uint64, ok bool) {
+	if !l.e.switches.On(caches.DirectPath) {
+		return 0, false
+	}
 	rt, n := l.e.current(), p.names.Load()
 	if p.list == nil || c.Timestamp.Given || n == nil || !n.hold(rt) || n.former || n.with != 0 || len(n.columns) > protocol.MaxPageColumns {
 		return 0, false
@@ -145,6 +149,7 @@ func (l *Lists) page(p *plan, v *listView, in *derived.AsOfView) (applied uint64
 	if p.cuts(n) {
 		l.with = protocol.WithMore
 	}
+	l.e.switches.NoteUse(caches.DirectPath)
 	return p.Root.Applied(), true
 }
 

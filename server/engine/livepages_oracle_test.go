@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -30,9 +31,10 @@ const universeColumns = 3
 
 func openCustomers(t *testing.T, l layout, seed uint64) *customers {
 	c := &customers{application: openApplication(t, l, seed)}
-	c.twin.CompileTogether()
 	if l.shards > 1 { // Release 0.5.0 compiles so, and must find the same stages during an upgrade.
-		c.shares[1].CompileTogether()
+		if err := c.disable(1, caches.Linking); err != nil {
+			t.Fatal(err)
+		}
 	}
 	c.write(defining("finance", "trailing = ttm(eps)").Tables)
 	c.saveScreener()

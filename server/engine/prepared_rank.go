@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
@@ -49,7 +50,7 @@ func listOrderBytes(subjects int) int {
 // page returns the page of a plan of this query, by the newest values, and of how many subjects. ok
 // is false if the order is not kept and not worth it.
 func (p *Prepared) page(q *plan, sc *scratch) (numbers []uint32, n int, ok bool) {
-	if len(q.Numbers) > maxOrderedList {
+	if len(q.Numbers) > maxOrderedList || !q.Root.Switches().On(caches.ListOrders) {
 		return nil, 0, false
 	}
 	now := stateOf(q.Root)
@@ -58,7 +59,9 @@ func (p *Prepared) page(q *plan, sc *scratch) (numbers []uint32, n int, ok bool)
 		kept = nil
 	}
 	numbers, ok = kept.find(&q.Order)
-	if !ok {
+	if ok {
+		q.Root.Switches().NoteUse(caches.ListOrders)
+	} else {
 		if p.asked.Swap(now.applied) != now.applied { // a list that is ranked once between two writes is not worth it
 			return nil, 0, false
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -76,6 +77,7 @@ func (j *job) planCensus(reads *model.Reads, single *protocol.Screen) (key strin
 		key += fmt.Sprintf(" %q %v %v %d %v", single.Table, single.At, single.KnownAt, protocol.DayStart(j.header.now), j.header.zoneDays)
 	}
 	if cached, ok := j.sc.engine.censuses.Get(key); ok {
+		rt.Switches().NoteUse(caches.Censuses)
 		j.census = cached.(census)
 		return key
 	}
@@ -105,7 +107,7 @@ func (j *job) takeCensus(key string, s *screen.Session, single *protocol.Screen)
 		if err := j.mergeCensus(slots, s, single); err != nil {
 			return err
 		}
-		if j.x.Leads() {
+		if j.x.Leads() && rt.Switches().On(caches.Censuses) {
 			j.sc.engine.censuses.Add(key, *c)
 		}
 	}

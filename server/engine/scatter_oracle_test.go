@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -67,7 +68,7 @@ func (l layout) open() *sharded {
 	if !l.racing {
 		o := engine.Options{MaxValues: l.options.MaxValues, Clock: l.options.Clock}
 		if l.uncachedTwin {
-			o.ColumnBytes, o.OrderBytes = -1, -1
+			o.Disabled = caches.All
 		}
 		s.twin = bounded(o)().(*target)
 	}
@@ -102,6 +103,15 @@ func (s *sharded) Close() error { return s.each((*target).Close) }
 func (s *sharded) Reopen() error {
 	defer s.link()
 	return s.each((*target).Reopen)
+}
+
+// disable restarts the engine of a shard without some caches.
+func (s *sharded) disable(shard int, off caches.Set) error {
+	defer s.link()
+	t := s.shares[shard]
+	t.CloseShards()
+	t.options.Disabled |= off
+	return t.Reopen()
 }
 
 // next returns the coordinator of a request.

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/search"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -33,6 +34,7 @@ func (s *searchIndex) of(rt *model.Root) []*searchChunk {
 	}
 	for i, c := range chunks {
 		if c != nil && c.version == rt.AttributeVersion(i) {
+			rt.Switches().NoteUse(caches.SearchIndex)
 			continue
 		}
 		c = &searchChunk{version: rt.AttributeVersion(i)}
@@ -43,7 +45,9 @@ func (s *searchIndex) of(rt *model.Root) []*searchChunk {
 		}
 		chunks[i] = c
 	}
-	s.epoch, s.chunks = rt.Epoch(), chunks
+	if rt.Switches().On(caches.SearchIndex) {
+		s.epoch, s.chunks = rt.Epoch(), chunks
+	}
 	return chunks
 }
 

@@ -3,6 +3,7 @@ package engine
 import (
 	"math"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -35,7 +36,7 @@ func (l *ListedSeries) Rows() int { return l.page.Rows }
 // is wrong, needs reports that are not on the heap, or finds none: it is to be asked by Query.
 func (l *ListedSeries) Find(op protocol.Op, payload []byte) (applied uint64, ok bool) {
 	q, views := &l.asked, l.lists
-	if !q.Read(op, payload) || max(len(q.Subjects), q.Numbers.Len()) > maxNear {
+	if !views.e.switches.On(caches.DirectPath) || !q.Read(op, payload) || max(len(q.Subjects), q.Numbers.Len()) > maxNear {
 		return 0, false
 	}
 	rt := views.e.current()
@@ -50,6 +51,7 @@ func (l *ListedSeries) Find(op protocol.Op, payload []byte) (applied uint64, ok 
 		return 0, false
 	}
 	l.page.Types, l.page.Periods = rt.Types(), rt.Periods()
+	views.e.switches.NoteUse(caches.DirectPath)
 	return rt.Applied(), true
 }
 

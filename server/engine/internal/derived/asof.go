@@ -4,6 +4,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -194,7 +195,7 @@ func (m *missedAsOf) enough(hash uint64, subjects, loss int) bool {
 // a small table at once, and of a large one in the background.
 func (m *Manager) AsOfForList(at TableRef, f *series.Filter, dates *model.DateRange, size int, sc *Session) (*AsOfView, error) {
 	key, ok := newAsOfKey(at.Slot, f, dates)
-	if !ok {
+	if !ok || !at.Root.Switches().On(caches.AsOfViews) {
 		return nil, nil
 	}
 	if in := at.Root.asOf(&key); in != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -99,7 +100,7 @@ func (r *Root) FindFormulaView(e *model.Evaluation, from int64) *AsOfView {
 // must evaluate them itself. Views are built when AsOf and AsOfForList would build one.
 func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *model.Evaluation, from int64, size int, sc *Session) (*AsOfView, error) {
 	key, ok := newFormulaKey(at.Root, e, from)
-	if !ok {
+	if !ok || !at.Root.Switches().On(caches.FormulaViews) {
 		return nil, nil
 	}
 	have := at.Root.asOf(&key)

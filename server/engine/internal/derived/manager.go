@@ -9,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -180,9 +181,10 @@ func (m *Manager) Index(at TableRef, in *AsOfView, of *model.Selection, column i
 	}
 	if o := have.find(&key); o != nil {
 		o.use.mark()
+		at.Root.Switches().NoteUse(caches.SortedIndexes)
 		return o, nil
 	}
-	if sc.Waited {
+	if sc.Waited || !at.Root.Switches().On(caches.SortedIndexes) {
 		return nil, nil
 	}
 	hash := key.hash()
@@ -269,15 +271,24 @@ func (r *Root) asOf(key *asOfKey) *AsOfView {
 	in := r.asOfViews.find(key)
 	if in != nil {
 		in.use.mark()
+		r.Switches().NoteUse(key.cache())
 	}
 	return in
+}
+
+// cache returns the kind of view that has this key.
+func (a *asOfKey) cache() caches.Set {
+	if a.computed {
+		return caches.FormulaViews
+	}
+	return caches.AsOfViews
 }
 
 // AsOf returns the as-of view that shows the reports which count; nil = look into the series.
 // size is of how many subjects the reports are asked; 0 = too few to build a view for them.
 func (m *Manager) AsOf(at TableRef, f *series.Filter, dates *model.DateRange, size int, sc *Session) (*AsOfView, error) {
 	key, ok := newAsOfKey(at.Slot, f, dates)
-	if !ok {
+	if !ok || !at.Root.Switches().On(caches.AsOfViews) {
 		return nil, nil
 	}
 	if in := at.Root.asOf(&key); in != nil {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
@@ -234,6 +235,7 @@ func (m *Manager) PageByRanks(at TableRef, in *AsOfView, order *Order, list []ui
 	}
 	if c != nil {
 		c.use.mark()
+		at.Root.Switches().NoteUse(caches.RankColumns)
 		if numbers, n, ok = c.page(m, p, sc); ok {
 			if sc.Sorter.Settled() {
 				m.wantNewRanks(p.TableRef, c, key, sc)
@@ -285,6 +287,7 @@ func worthRanks(at TableRef) uint32 { return max(leastMissed, at.Root.SubjectLim
 // caller to offer, and of a large one in the background.
 func (m *Manager) buildRanks(at TableRef, key rankKey, sc *Session) *rankColumn {
 	switch subjects := int(at.Root.SubjectLimit()); {
+	case !at.Root.Switches().On(caches.RankColumns):
 	case 4*subjects > m.Limit(at.Root.SubjectLimit()):
 	case subjects <= smallIndex:
 		return newRankColumn(at, key, sc)

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/sys/hugepage"
 	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -151,6 +152,7 @@ func (m *Manager) RowCache(p TableRef, page []uint32, uncached *int) *RowCache {
 		return nil
 	}
 	if r := p.Root.rows.of(p.Slot); r != nil && (p.Root.SubjectLimit() <= r.subjects || r.holds(page)) {
+		p.Root.Switches().NoteUse(caches.RowCaches)
 		return r
 	}
 	if !p.Table.Chunk(int(page[0]>>model.ChunkBits)).Wide() && !p.Root.DistantKeys() {
@@ -201,8 +203,11 @@ func moveRows(next *Root, c *Change) {
 }
 
 // BuildRowCache builds a row cache and returns the function that offers it to later queries, or nil
-// if it would exceed limit bytes.
+// if it would exceed limit bytes or row caches are off.
 func (m *Manager) BuildRowCache(at TableRef, limit int) (offer func()) {
+	if !at.Root.Switches().On(caches.RowCaches) {
+		return nil
+	}
 	r := newRowCache(at, m.shapes, limit)
 	if r == nil {
 		return nil

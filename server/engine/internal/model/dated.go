@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -172,6 +173,7 @@ func (r *Root) TopicAt(topic string, seconds int64) Members {
 	m, ok := p.kept[key]
 	p.mu.Unlock()
 	if ok {
+		r.Switches().NoteUse(caches.PastMembers)
 		return m
 	}
 	var joined, left []uint32
@@ -192,6 +194,9 @@ func (r *Root) TopicAt(topic string, seconds int64) Members {
 	}
 	if len(joined) > 0 {
 		m = m.with(joined, r.Key)
+	}
+	if !r.Switches().On(caches.PastMembers) {
+		return m
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -65,9 +66,14 @@ type Dictionaries struct {
 
 	// PrivateNames is engine.Options.PrivateNames (privatenames.go).
 	PrivateNames func() bool
+	// Switches says which caches the queries of all roots may use.
+	Switches caches.Switches
 
 	keys keySets // not a table, but shared in the same way
 }
 
 // All returns the texts by number. Only the writer calls it.
 func (d *Dictionary) All() []string { return d.texts }
+
+// Switches says which caches the queries of the root may use.
+func (r *Root) Switches() *caches.Switches { return &r.dictionaries.Switches }

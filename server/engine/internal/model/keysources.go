@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -47,8 +48,12 @@ func (k *keySets) of(rt *Root, source expr.KeySource) keySet {
 	sets := k.bySource
 	set, ok := sets[source]
 	k.mu.Unlock()
-	if !ok {
-		set = collectKeys(rt, source, rt.all)
+	if ok {
+		rt.Switches().NoteUse(caches.KeySets)
+		return set
+	}
+	set = collectKeys(rt, source, rt.all)
+	if rt.Switches().On(caches.KeySets) {
 		k.mu.Lock()
 		sets[source] = set
 		k.mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -109,7 +110,7 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 		key:     key,
 		split:   split,
 		version: universeVersion(a.reader, f.Reads, readsLaterReports),
-		cached:  a.cache.derivedColumn(&key, rt.ChunkCount(), a.dates.caches()),
+		cached:  a.cache.derivedColumn(&key, rt.ChunkCount(), a.dates.caches() && a.cache.admits(caches.Aggregates)),
 	})
 	return &a.list[len(a.list)-1]
 }
@@ -139,6 +140,7 @@ func historyOf(rt *model.Root, slots []int) (h historyState) {
 func (a *acrossLookup) cachedChunk(c *acrossColumn, chunk int) []float64 {
 	if c.cached != nil {
 		if v := c.cached.views[chunk].Load(); v != nil && v.version == c.version {
+			a.cache.switches.NoteUse(caches.Aggregates)
 			return v.use()
 		}
 	}

@@ -3,6 +3,7 @@ package screen
 import (
 	"fmt"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -63,7 +64,7 @@ func (u *universe) cachesAggregates() bool {
 // aggregateColumn returns the derived column of a function of the universe, or nil if the function
 // is not cached.
 func (u *universe) aggregateColumn(id string) *derivedColumn {
-	if !u.members.chunked || !u.cachesAggregates() {
+	if !u.members.chunked || !u.cachesAggregates() || !u.service.switches.On(caches.Aggregates) {
 		return nil
 	}
 	// The part of the key that identifies the members and the date is built once for all functions.
@@ -94,6 +95,7 @@ func (u *universe) Aggregate(id string, in *expr.Inputs, values []float64) bool 
 		}
 		copy(values[block*expr.BlockSize:], v.use())
 	}
+	u.service.switches.NoteUse(caches.Aggregates)
 	return true
 }
 

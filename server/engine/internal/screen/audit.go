@@ -3,6 +3,7 @@ package screen
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/delays"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -158,7 +159,7 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Today:   u.Host.Today(u.reader.Own),
 		Grouped: s.compiler.grouped,
 		Cache:   u,
-		Cached:  a.chunked && u.dates.caches(),
+		Cached:  a.chunked && u.dates.caches() && u.service.switches.On(caches.Facts),
 		Tables:  a.reads.Tables,
 		Node:    u.Host.Staleness(),
 		Feeds:   u.Host.Feeds(),

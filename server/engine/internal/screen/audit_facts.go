@@ -3,6 +3,7 @@ package screen
 import (
 	"encoding/binary"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -35,6 +36,7 @@ func (c chunkFacts) HasFact(t *pit.Table, f *notices.Fact) bool {
 // values that are not cached yet. It overwrites the universe's current block.
 func (c chunkFacts) Fact(t *pit.Table, f *notices.Fact, rows notices.ChunkRows) []float64 {
 	u, b := c.universe, c.beginBlock(rows)
+	u.service.switches.NoteUse(caches.Facts)
 	inputs := &expr.Inputs{Tables: []int{t.Slot}}
 	// The query looks at the past if it limits the report date or the declare date.
 	atPastDate := t.To != series.Latest || t.Filter.HasKnown

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -151,6 +152,7 @@ const defaultChunkShare = 4
 // columnCache limits the total memory of all views and of the time index. It tells the time index
 // about each full turn of the hand, so that the index can drop its unused parts too.
 type columnCache struct {
+	switches *caches.Switches
 	// limit is the size of the cache, in views.
 	limit int
 	// chunkShare decides when a universe is read by chunks. With the value 4, for example, at least
@@ -175,11 +177,15 @@ type columnCache struct {
 const viewBytes = int(unsafe.Sizeof(columnView{}))
 
 // init sets the memory limit of a new cache. The time index may take three quarters of it.
-func (c *columnCache) init(bytes int64) {
+func (c *columnCache) init(switches *caches.Switches, bytes int64) {
+	c.switches = switches
 	c.chunkShare = defaultChunkShare
 	c.limit = max(int(bytes/int64(viewBytes)), 0)
 	c.index = timeindex.NewCache(c.limit*3/4*viewBytes, c.shrink)
 }
+
+// admits reports whether the cache takes a kind of column.
+func (c *columnCache) admits(kind caches.Set) bool { return c.limit > 0 && c.switches.On(kind) }
 
 // capacity returns how many views fit beside the time index.
 //
@@ -249,7 +255,7 @@ func (c *columnCache) bytes() int {
 // position is the column's index among the columns that the chunk stores. The values are nil if the
 // cache is disabled. The values of rows without a report are undefined.
 func (c *columnCache) column(chunk *model.Chunk, position int) (values []float64, cached bool) {
-	if c.limit == 0 {
+	if !c.admits(caches.StoredColumns) {
 		return nil, false
 	}
 	pointer := &viewsOf(chunk).columns[position]
@@ -260,6 +266,7 @@ func (c *columnCache) column(chunk *model.Chunk, position int) (values []float64
 		c.publish(v, nil)
 		return v.use(), false
 	}
+	c.switches.NoteUse(caches.StoredColumns)
 	return v.use(), true
 }
 

@@ -3,6 +3,7 @@ package screen
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -52,7 +53,7 @@ func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProg
 	prepared := c.executed.Prepared
 	e := &c.expressions
 	kept := prepared.shape.Load()
-	if kept == nil || !kept.program.validFor(names) {
+	if kept == nil || !kept.program.validFor(names) || !c.programs.switches.On(caches.Programs) {
 		program, err := c.programs.programFor(&prepared.Query, names, e, kindOf(&prepared.Query))
 		if err != nil {
 			return nil, err

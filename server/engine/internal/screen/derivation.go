@@ -3,6 +3,7 @@ package screen
 import (
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -195,6 +196,10 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 		return nil, nil
 	}
 	if pending == (expr.Bits{}) {
+		u.service.switches.NoteUse(caches.DerivedColumns)
+		if inputs != nil && inputs.Summary {
+			u.service.switches.NoteUse(caches.Summaries)
+		}
 		return values, nil
 	}
 	work.column = column.derivedColumn
@@ -263,7 +268,7 @@ func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBloc
 func (s *subjectBlock) recall(table *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
 	indexLookup := &s.derivation.recall
 	lookup := &s.universe.derived
-	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !table.Covered() {
+	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !table.Covered() || !s.universe.service.switches.On(caches.IndexedResults) {
 		return false
 	}
 	// The results depend on the selected report types, so these are part of the function's
@@ -335,7 +340,7 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 	s.derivation.exprBlock = pending.exprBlock()
 	// Tell the expression if ticks are likely to outdate the column soon; see expr.Block.Ticking.
 	s.derivation.exprBlock.Ticking = pending.live && table.Base.Ticking() && table.To == series.Latest &&
-		allReportLastDay(s.universe.Root, table.Base, inputs.Subjects)
+		allReportLastDay(s.universe.Root, table.Base, inputs.Subjects) && s.universe.service.switches.On(caches.Summaries)
 	if indexLookup := &s.derivation.recall; indexLookup.Active() && indexLookup.Uncacheable == (expr.Bits{}) {
 		// The time index keeps the values for the following dates, so a sweep would be wasted.
 		s.derivation.exprBlock.Sweep = nil

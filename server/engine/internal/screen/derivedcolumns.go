@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -150,7 +151,7 @@ const (
 // If there is no such column, it creates the column if create is set, and otherwise returns nil. It
 // always returns nil if the cache is disabled.
 func (c *columnCache) derivedColumn(key *derivedKey, minViews int, create bool) *derivedColumn {
-	if c.limit == 0 {
+	if !c.admits(caches.DerivedColumns) {
 		return nil
 	}
 	directory := &c.derived

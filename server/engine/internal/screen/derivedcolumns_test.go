@@ -1,11 +1,15 @@
 package screen
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
+)
 
 // A back-test asks for the columns of all its dates before it reads the first.
 func TestDerivedColumnsInUseOutlastThoseOfEarlierDates(t *testing.T) {
 	const chunks, dates = 20, 100
-	c := columnCache{limit: 1_000}
+	c := columnCache{switches: new(caches.Switches), limit: 1_000}
 	at := func(date int) *derivedColumn { return c.derivedColumn(&derivedKey{to: int64(date)}, chunks, true) }
 	popular, once := at(-1), at(-2)
 	for first := 0; first < 20*dates; first += dates {
@@ -33,7 +37,7 @@ func TestDerivedColumnsInUseOutlastThoseOfEarlierDates(t *testing.T) {
 }
 
 func TestFindingADerivedColumnDoesNotAllocate(t *testing.T) {
-	c, key := columnCache{limit: 1_000}, derivedKey{shared: "inputs", derivedID: derivedID{id: "formula"}}
+	c, key := columnCache{switches: new(caches.Switches), limit: 1_000}, derivedKey{shared: "inputs", derivedID: derivedID{id: "formula"}}
 	want := c.derivedColumn(&key, 20, true)
 	allocations := testing.AllocsPerRun(10, func() {
 		if c.derivedColumn(&key, 20, false) != want {

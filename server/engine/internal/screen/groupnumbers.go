@@ -4,6 +4,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -114,7 +115,7 @@ func (gl *groupLookup) byKey(key expr.GroupKey) *universeGroups {
 // groupColumn returns the derived column of group numbers for a key, or nil if the cache is
 // disabled. It replaces a column whose numbering is bloated.
 func (c *columnCache) groupColumn(key *derivedKey, rt *model.Root) *derivedColumn {
-	column := c.derivedColumn(key, rt.ChunkCount(), true)
+	column := c.derivedColumn(key, rt.ChunkCount(), c.admits(caches.GroupNumbers))
 	if column == nil || !column.groups.isBloated(int(rt.SubjectLimit())) {
 		return column
 	}
@@ -182,6 +183,7 @@ func (s *subjectBlock) groupsOfChunk(g *universeGroups) []float64 {
 	version := s.universe.Root.AttributeVersion(s.Chunk)
 	cached := pointer.Load()
 	if cached != nil && cached.version == version {
+		s.universe.service.switches.NoteUse(caches.GroupNumbers)
 		return cached.use()
 	}
 	v := &columnView{slot: pointer, version: version}

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -45,6 +46,7 @@ func (s *Service) evaluateSimilar(ctx context.Context, view View, moments []Rows
 	u, _ := s.openEvaluation(ctx, view, &moments[0].Evaluation)
 	defer s.release(u)
 	if pass := newDayPass(u, moments, columns); pass != nil {
+		s.switches.NoteUse(caches.DayPasses)
 		return pass.evaluate(dst)
 	}
 	return u.alongMoments(moments, func(u *universe, rows *Rows) error {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -67,7 +68,7 @@ func newDayPass(u *universe, moments []Rows, columns []int) *dayPass {
 		return d.At != pit.EndOfDay(pit.DayOf(d.At)) || d.OwnKnown != dates[0].OwnKnown
 	}
 	fewDays := len(moments) < minTile || len(moments[0].Subjects) > maxSubjectsPerDay*len(moments)
-	if !isDaily(u.Root, own) || fewDays || slices.ContainsFunc(dates, isOdd) {
+	if !isDaily(u.Root, own) || fewDays || slices.ContainsFunc(dates, isOdd) || !u.service.switches.On(caches.DayPasses) {
 		return nil
 	}
 	p := &dayPass{universe: u, moments: moments, dates: dates, maxDays: pit.MaxTile}

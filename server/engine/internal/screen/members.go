@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -110,7 +111,10 @@ func (m *memberSet) partition(members []uint32) {
 }
 
 // denseIn reports whether the members in m.list make up at least 1/chunkShare of a number of rows.
-func (m *memberSet) denseIn(rows int) bool { return len(m.list)*m.chunkShare >= rows }
+// No members are dense while chunks are turned off.
+func (m *memberSet) denseIn(rows int) bool {
+	return len(m.list)*m.chunkShare >= rows && m.root.Switches().On(caches.Chunks)
+}
 
 // partitionList sets the members, and uses consecutive pieces of their list as the blocks.
 func (m *memberSet) partitionList(members []uint32) {

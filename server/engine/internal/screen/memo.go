@@ -3,6 +3,8 @@ package screen
 import (
 	"crypto/sha256"
 	"sync"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 )
 
 // maxMemoEntries is the maximum number of entries in a memoCache. A value is at most a part of a
@@ -13,9 +15,18 @@ const maxMemoEntries = 512
 // include the versions of all inputs, because nothing is invalidated. When the cache is full, all
 // entries are dropped. It is safe for concurrent use.
 type memoCache[V any] struct {
+	switches *caches.Switches
+	// kind is the switch of this cache.
+	kind caches.Set
+
 	mu sync.Mutex
 	// values is indexed by the hash of a key, so that long keys take no extra memory.
 	values map[[sha256.Size]byte]V
+}
+
+func (m *memoCache[V]) init(switches *caches.Switches, kind caches.Set) {
+	m.switches = switches
+	m.kind = kind
 }
 
 // get returns the cached value of a key, or else calls compute and caches the result unless it is
@@ -26,10 +37,11 @@ func (m *memoCache[V]) get(key []byte, compute func() (V, error)) (V, error) {
 	v, ok := m.values[sum]
 	m.mu.Unlock()
 	if ok {
+		m.switches.NoteUse(m.kind)
 		return v, nil
 	}
 	v, err := compute()
-	if err != nil {
+	if err != nil || !m.switches.On(m.kind) {
 		return v, err
 	}
 	m.mu.Lock()

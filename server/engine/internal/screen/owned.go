@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 )
 
@@ -46,8 +47,8 @@ func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 	if topic != "" {
 		rootList = m.root.TopicMembers(topic)
 	}
-	if !sameList(subjects, rootList) {
-		// The list was built for this query, so a later query could not recognize it.
+	if !sameList(subjects, rootList) || !m.root.Switches().On(caches.OwnedSets) {
+		// A later query could not recognize a list that was built for this query.
 		m.partition(m.root.AppendOwned(nil, subjects))
 		return
 	}
@@ -55,6 +56,7 @@ func (m *memberSet) partitionOwned(subjects []uint32, topic string) {
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	if set := cache.byTopic[topic]; set != nil && sameList(set.source, subjects) {
+		m.root.Switches().NoteUse(caches.OwnedSets)
 		m.setList(set.members)
 		m.chunked = set.chunked
 		m.paged = false

@@ -3,6 +3,7 @@ package screen
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -37,7 +38,7 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal,
 		return nil, err
 	}
 	m := s.machines.load(program)
-	if !p.suitsLivePage(q, program) {
+	if !p.suitsLivePage(q, program) || !u.service.switches.On(caches.LivePages) {
 		*live = LivePage{}
 		return nil, p.run(q, program, m, group, r)
 	}
@@ -209,6 +210,7 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines,
 		}
 	}
 	s.universe.service.liveUpdates.Add(1)
+	s.universe.service.switches.NoteUse(caches.LivePages)
 	return true, nil
 }
 

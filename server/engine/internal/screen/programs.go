@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -105,8 +106,7 @@ const (
 
 // screenPrograms caches the programs and the units of one catalog by their shape.
 type screenPrograms struct {
-	// neverLink is set only by tests.
-	neverLink bool
+	switches *caches.Switches
 
 	mu      sync.Mutex
 	catalog *model.Catalog
@@ -132,7 +132,7 @@ func (s *screenPrograms) programFor(q *protocol.Screen, names screenCatalog, e *
 		return nil, err
 	}
 	var p *screenProgram
-	if kind == linkedKind && scanErr == nil && !s.neverLink {
+	if kind == linkedKind && scanErr == nil && s.switches.On(caches.Linking) {
 		p = s.link(q, names, e)
 	}
 	// The screen is not of the linked kind, or it could not be linked.
@@ -141,6 +141,9 @@ func (s *screenPrograms) programFor(q *protocol.Screen, names screenCatalog, e *
 		if p, err = e.compile(q, names); err != nil {
 			return nil, err
 		}
+	}
+	if len(p.units) > 0 {
+		s.switches.NoteUse(caches.Linking)
 	}
 	if err := cmp.Or(e.complete(p, names), scanErr); err != nil {
 		return nil, err
@@ -157,6 +160,7 @@ func (s *screenPrograms) find(names screenCatalog, shape []byte) *screenProgram 
 	if p == nil || !p.validFor(names) {
 		return nil
 	}
+	s.switches.NoteUse(caches.Programs)
 	return p
 }
 
@@ -178,6 +182,9 @@ func (s *screenProgram) validFor(names screenCatalog) bool {
 // It does not evict a unit that cached programs link, because those programs would keep the unit's
 // memory alive.
 func (s *screenPrograms) keep(shape string, p *screenProgram) {
+	if !s.switches.On(caches.Programs) {
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// The cache holds the programs of only one catalog.

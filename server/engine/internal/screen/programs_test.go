@@ -3,12 +3,14 @@ package screen
 import (
 	"fmt"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 )
 
 // TestKeptProgramsAreBoundedInMemory keeps programs of long windows, which take a thousand times
 // the memory of their texts: whoever may ask could make a node hold a gigabyte of them.
 func TestKeptProgramsAreBoundedInMemory(t *testing.T) {
-	var s screenPrograms
+	s := screenPrograms{switches: new(caches.Switches)}
 	const each = maxProgramBytes / 10
 	for i := range 30 {
 		for range 2 { // as two screens do that are parsed at the same time
@@ -21,7 +23,7 @@ func TestKeptProgramsAreBoundedInMemory(t *testing.T) {
 }
 
 func TestUnitsCountWhileKeptProgramsLinkThem(t *testing.T) {
-	var s screenPrograms
+	s := screenPrograms{switches: new(caches.Switches)}
 	popular := &screenProgram{bytes: 1}
 	s.keep("popular", popular)
 	for i := range 100 {

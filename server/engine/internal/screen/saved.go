@@ -17,7 +17,7 @@ func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
 	// Use a private Service, so that the shared cache gets no programs of a catalog that may never
 	// be published. The screen does not run, so it needs neither a column cache, limits nor the
 	// current time.
-	s := NewService(0, 0, 0, 0).NewSession()
+	s := NewService(rt.Switches(), 0, 0, 0, 0).NewSession()
 	s.Start(context.Background(), View{Root: rt, Host: fixedHost(0)})
 	names := screenCatalog{rt, slot}
 	_, _, pageErr := validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
@@ -77,10 +78,10 @@ func (s *sweepSchedule) useSweep(sw *sweep) {
 
 // caches reports whether the query adds columns to the cache.
 func (s *sweepSchedule) caches() bool {
-	return s.service.columns.limit > 0 && (s.sweep == nil || !s.sweep.uncached)
+	return s.service.columns.admits(caches.DerivedColumns) && (s.sweep == nil || !s.sweep.uncached)
 }
 
 // tiled reports whether the current tile has enough dates for sweeping to be worthwhile.
 func (s *sweepSchedule) tiled() bool {
-	return s.sweep != nil && s.sweep.tileLength() >= minTile
+	return s.sweep != nil && s.sweep.tileLength() >= minTile && s.service.switches.On(caches.Sweeps)
 }

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
@@ -16,6 +17,7 @@ import (
 // Service holds the caches and limits that all screens of an engine share. It is safe for
 // concurrent use. The state of a single query is in a Session.
 type Service struct {
+	switches *caches.Switches
 	columns  columnCache
 	programs screenPrograms
 	// universes pools the universes in which formulas are evaluated.
@@ -75,9 +77,15 @@ func (s *Service) countWork(formulas int, read pit.Work) {
 // screens that cost more than screenCost, panels that cost more than panelCost, and results with
 // more than maxValues values. A cost counts the operations of the expressions, times periods,
 // subjects and dates.
-func NewService(columnBytes, screenCost, panelCost int64, maxValues int) *Service {
+func NewService(switches *caches.Switches, columnBytes, screenCost, panelCost int64, maxValues int) *Service {
 	s := &Service{screenCost: screenCost, panelCost: panelCost, maxValues: maxValues, live: defaultLivePolicy}
-	s.columns.init(columnBytes)
+	s.switches = switches
+	s.programs.switches = switches
+	s.columns.init(switches, columnBytes)
+	s.diagnoses.init(switches, caches.Diagnoses)
+	s.keyHints.init(switches, caches.Diagnoses)
+	s.traits.init(switches, caches.Diagnoses)
+	s.newestDays.init(switches, caches.NewestDays)
 	return s
 }
 
@@ -91,9 +99,6 @@ func (s *Service) AlwaysUseChunks() { s.columns.chunkShare = model.ChunkRows }
 // subjects have changed. It also makes a page remember only two matches beyond its end, so that the
 // page often runs out of matches and must be recomputed. It is for tests.
 func (s *Service) AlwaysUpdateLivePages() { s.live = livePolicy{reserve: 2} }
-
-// NeverLink makes screens compile all their expressions together. It is for tests.
-func (s *Service) NeverLink() { s.programs.neverLink = true }
 
 // LiveUpdates returns how many results of watched screens were computed incrementally.
 func (s *Service) LiveUpdates() int { return int(s.liveUpdates.Load()) }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -452,6 +453,7 @@ func (s *subjectBlock) computeAndRepeat(c *sweptColumn, members expr.Bits) {
 // values, except in a column of an attribute, where they are missing.
 func (s *subjectBlock) readSwept(c *sweptColumn, dst []float64) []float64 {
 	sw := s.universe.dates.sweep
+	s.universe.service.switches.NoteUse(caches.Sweeps)
 	if c.walkOnly || s.hasNoMembers() {
 		return pit.AllMissing(dst)
 	}

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -56,7 +57,7 @@ func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 	}
 	rt := t.reader.Root
 	use := textUse{key: key}
-	if rt.ChunkCount()*minCacheViewsPerChunk <= t.cache.limit {
+	if rt.ChunkCount()*minCacheViewsPerChunk <= t.cache.limit && t.cache.admits(caches.Texts) {
 		// A derivedID has only a text and a number, so pack the key's attribute and its three flags
 		// into the number.
 		variant := boolToInt(key.Days)<<2 | boolToInt(key.First)<<1 | boolToInt(key.Lower)
@@ -92,6 +93,7 @@ func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 	if cached != nil && cached.version == version {
 		// Mark the view as used. The result of use is for views of numbers, and is ignored here.
 		cached.use()
+		t.cache.switches.NoteUse(caches.Texts)
 		return cached.texts
 	}
 	if cached != nil && cached.version > version {

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -159,7 +160,7 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 // the current reports of t, or nil. A universe of chunks gets no as-of view if there is a column
 // cache, because cached columns take far less memory; see subjectBlock.usesDateCache.
 func (u *universe) AsOf(t *pit.Table) (*model.Table, error) {
-	if u.members.chunked && u.service.columns.limit > 0 {
+	if u.members.chunked && u.service.columns.admits(caches.DerivedColumns) {
 		return nil, nil
 	}
 	return u.Host.AsOf(t.Slot, &t.Filter, &t.DateRange, u.members.count())
@@ -249,6 +250,9 @@ func (u *universe) Block(i int) (expr.Block, error) {
 // beginBlock points u.block at block i, with all its members.
 func (u *universe) beginBlock(i int) *subjectBlock {
 	block := &u.block
+	if u.members.chunked {
+		u.service.switches.NoteUse(caches.Chunks)
+	}
 	// There are three kinds of block: a chunk with a mask of its members, a chunk whose rows are
 	// all members, and a piece of the list of members.
 	masked := u.members.chunked && len(u.members.masks) > 0

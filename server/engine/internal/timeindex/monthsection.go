@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"math/bits"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -28,7 +29,7 @@ var monthSeed = maphash.MakeSeed()
 func (r *Reader) SeekDay(s *Section, q DayQuery) bool {
 	s.Reset()
 	c := r.root.Table(q.Slot).Chunk(q.Chunk)
-	if c == nil || r.cache == nil {
+	if c == nil || r.cache == nil || !r.root.Switches().On(caches.Months) {
 		return false
 	}
 	first, _ := monthOf(q.Day)
@@ -52,6 +53,7 @@ func (r *Reader) SeekDay(s *Section, q DayQuery) bool {
 	s.Changed, s.behind = p.changed, p.history < m.built.history
 	s.upTo = 2<<(q.Day-first) - 1
 	s.findInMonth(q.Filter)
+	r.root.Switches().NoteUse(caches.Months)
 	return true
 }
 

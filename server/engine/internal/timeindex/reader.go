@@ -3,6 +3,7 @@ package timeindex
 import (
 	"math"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -37,6 +38,9 @@ type Reader struct {
 
 // Start begins a query on a root.
 func (r *Reader) Start(c *Cache, rt *model.Root, history *series.Reader, budget Budget, admission Admission) {
+	if !rt.Switches().On(caches.TimeIndex) {
+		c = nil
+	}
 	r.cache, r.root, r.history, r.budget, r.admission = c, rt, history, budget, admission
 }
 

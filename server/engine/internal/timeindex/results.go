@@ -4,6 +4,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -56,6 +57,7 @@ func (s *Section) Recall(call *Recall, f *Function, wanted expr.Bits, dst []floa
 	if found == nil {
 		return false
 	}
+	s.reader.root.Switches().NoteUse(caches.IndexedResults)
 	if !s.hasStates {
 		s.hasStates = true
 		for row, e := range &s.last {

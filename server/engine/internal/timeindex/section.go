@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -74,6 +75,7 @@ func (r *Reader) Seek(s *Section, q Query) bool {
 	s.reader, s.order, s.slot, s.chunk = r, o, q.Slot, q.Chunk
 	s.Changed, s.behind, s.hasStates = p.changed, c.Version() < o.version, false
 	s.find(q.To, q.Filter)
+	r.root.Switches().NoteUse(caches.TimeIndex)
 	return true
 }
 
