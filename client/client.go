@@ -56,7 +56,7 @@ func (c *Client) Close() error { return c.t.Close() }
 
 // call asks any operation that is neither a query nor a write.
 func (c *Client) call(ctx context.Context, op protocol.Op, in, answer protocol.Message, opts []CallOption) (applied uint64, err error) {
-	return answered(c.t.Call(ctx, op, spelledOut(in), answer, merge(opts)))
+	return answered(c.t.Call(ctx, op, spellEmptyLists(in), answer, merge(opts)))
 }
 
 // answered returns the outcome of a call, with the error as users of the SDK know it.

@@ -44,11 +44,6 @@ func listsOfView(v *protocol.View, subjects *[]string) [3]*[]string {
 	return [3]*[]string{subjects, &v.ReportTypes}
 }
 
-// spelledOut returns the request, or a copy that means the same to every node.
-func spelledOut[M protocol.Message](request M) M {
-	return protocol.SpellLimit(spellEmptyLists(request))
-}
-
 // spellEmptyLists returns the request, or a copy in which each empty list is replaced by a list
 // that selects none on the wire. Neither a subject nor a report type has the empty name.
 func spellEmptyLists[M protocol.Message](request M) M {

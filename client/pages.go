@@ -29,7 +29,7 @@ func (c *Client) Page(ctx context.Context, q protocol.Message, cursor string, r 
 	if op == 0 || reflect.TypeOf(r) != reflect.TypeOf(op.Operation().Reply()) {
 		return "", protocol.Errorf(protocol.CodeBadRequest, "a %T has no pages of the type %T", q, r)
 	}
-	return c.handler(opts).ReadPage(ctx, op, spelledOut(q), cursor, r)
+	return c.handler(opts).ReadPage(ctx, op, spellEmptyLists(q), cursor, r)
 }
 
 // ScreenPages is a loop over Page. It returns the pages of a screen from its Offset on, each as
@@ -104,7 +104,10 @@ func paged(q protocol.Query) (_ protocol.Query, next func(r *protocol.Result) bo
 		return &own, ranked(&own.View, &own.Ranking)
 	case *protocol.Search:
 		own := *q
-		own.Limit = protocol.PageLimit(protocol.SpellLimit(q).Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
+		own.Limit = protocol.PageLimit(q.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
+		if protocol.AsksForAll(q.Limit, len(q.Subjects)) {
+			own.Limit = protocol.MaxLimit
+		}
 		return &own, func(r *protocol.Result) bool {
 			own.Offset = max(own.Offset, 0) + own.Limit
 			return own.Offset < r.Total
@@ -118,14 +121,14 @@ func paged(q protocol.Query) (_ protocol.Query, next func(r *protocol.Result) bo
 // nodes finish in vain. A saved screen that is named without dates runs at its saved ones.
 func (c *Client) ScreenAtDates(ctx context.Context, q *protocol.Backtest, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
 	return eachDate(func(r *protocol.ScreenResult, each func(applied uint64) error) error {
-		q := spelledOut(q)
+		q := spellEmptyLists(q)
 		if q.Saved != "" && len(q.Dates) == 0 { // the dates determine the number of responses
 			q = new(*q)
 			if err := c.ResolveSaved(ctx, q, opts...); err != nil {
 				return err
 			}
 		}
-		return c.t.CallMany(ctx, protocol.OpBacktest, spellKnowledge(q), r, merge(opts), each)
+		return c.t.CallMany(ctx, protocol.OpBacktest, q, r, merge(opts), each)
 	})
 }
 

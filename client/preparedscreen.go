@@ -16,7 +16,7 @@ type PreparedScreen struct{ p *transport.Prepared }
 // PrepareScreen prepares a screen; an unanswerable one is refused here. What Prepare says of limits
 // holds here too.
 func (c *Client) PrepareScreen(ctx context.Context, q *protocol.Screen, opts ...CallOption) (*PreparedScreen, error) {
-	p, err := c.t.Prepare(ctx, spelledOut(q), merge(opts))
+	p, err := c.t.Prepare(ctx, spellEmptyLists(q), merge(opts))
 	if err != nil {
 		return nil, failed(err)
 	}

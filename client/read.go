@@ -20,10 +20,10 @@ func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result
 	}
 	guesses := guessesOf(opts)
 	if guesses == nil || q.Asked() == nil {
-		return failed(c.t.Query(ctx, spelledOut(q), r, how))
+		return failed(c.t.Query(ctx, spellEmptyLists(q), r, how))
 	}
 	return c.withSpellings(ctx, q.Asked().Table, guesses, opts, func(s spellings) error {
-		return failed(c.t.Query(ctx, spelledOut(s.inQuery(q, guesses)), r, how))
+		return failed(c.t.Query(ctx, spellEmptyLists(s.inQuery(q, guesses)), r, how))
 	})
 }
 
@@ -102,17 +102,13 @@ func (c *Client) Explain(ctx context.Context, q *protocol.Explain, e *protocol.E
 
 // Groups asks for figures of groups of the subjects that satisfy a condition.
 func (c *Client) Groups(ctx context.Context, q *protocol.Groups, l *protocol.GroupList, opts ...CallOption) error {
-	spelled := *q
-	spelled.Known = spellKnowledge(&protocol.Backtest{Screen: q.Screen, Dates: q.Dates, Known: q.Known}).Known
-	_, err := c.call(ctx, protocol.OpGroups, &spelled, l, opts)
+	_, err := c.call(ctx, protocol.OpGroups, q, l, opts)
 	return err
 }
 
 // Backtest computes what a screen would have earned (docs/reference/queries.md#backtests).
 func (c *Client) Backtest(ctx context.Context, q *protocol.Returns, p *protocol.Performance, opts ...CallOption) error {
-	spelled := *q
-	spelled.Backtest = *spellKnowledge(&q.Backtest)
-	_, err := c.call(ctx, protocol.OpReturns, &spelled, p, opts)
+	_, err := c.call(ctx, protocol.OpReturns, q, p, opts)
 	return err
 }
 

@@ -30,10 +30,9 @@ type openBundle struct {
 }
 
 // suits reports whether a request may be part of a bundle. It is well-formed then, and any node
-// will do. A bundle carries headers unchanged, so it cannot take a header with floats, which a node
-// of the previous release rejects.
+// will do.
 func (o *openBundle) suits(conn *wire.Conn, h *protocol.RequestHeader, payload, body []byte) bool {
-	return h.Op == protocol.OpSnapshot && h.Flags&^protocol.FlagAtLeast == 0 && !h.HasFloats && len(body) <= maxLoopFrame &&
+	return h.Op == protocol.OpSnapshot && h.Flags&^protocol.FlagAtLeast == 0 && len(body) <= maxLoopFrame &&
 		(userOf(conn) == "" || conn.May(uint8(h.Op))) && o.list.Check(payload)
 }
 

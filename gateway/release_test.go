@@ -11,7 +11,7 @@ import (
 )
 
 func TestAGatewayRefusesNodesOfAnOlderReleaseWithTheRemedy(t *testing.T) {
-	features := protocol.AllFeatures() &^ protocol.FeatureSetOf(protocol.FeatureRowsTable)
+	features := protocol.AllFeatures() &^ protocol.FeatureSetOf(protocol.FeatureFormerKeys)
 	old := scriptedWithOnly(t, features.Names(), func(h protocol.RequestHeader, _ []byte) []byte {
 		t.Errorf("the node received %s", h.Op)
 		return nil
@@ -26,6 +26,6 @@ func TestAGatewayRefusesNodesOfAnOlderReleaseWithTheRemedy(t *testing.T) {
 		if err == nil {
 			t.Fatal("the gateway uses the node")
 		}
-		return strings.Contains(err.Error(), "upgrade the nodes and gateways to 0.6.0 or later first")
+		return strings.Contains(err.Error(), "upgrade the nodes and gateways to 0.7.0 or later first")
 	})
 }

@@ -113,38 +113,18 @@ func TestWholeFloatsCountAsIntegersAtANodeAndAGateway(t *testing.T) {
 				t.Errorf("a prepared ranking: %q, want %q", got, want)
 			}
 
-			// The second page has the query in the form in which another node would pass it on.
 			var page protocol.PageResult
 			if err := page.Decode(exchangeFloats(t, nc, protocol.OpPage, &protocol.Page{Op: protocol.OpSnapshot, Query: query})); err != nil || page.Next == "" {
 				t.Fatalf("the first page: %+v, %v", page, err)
 			}
-			exchange(t, nc, protocol.OpPage, &protocol.Page{Op: protocol.OpSnapshot, Query: lateRanking.AppendTo(nil), Cursor: page.Next})
+			exchange(t, nc, protocol.OpPage, &protocol.Page{Op: protocol.OpSnapshot, Query: query, Cursor: page.Next})
 		})
 	}
 }
 
-// A node of the previous release would close the connection, with the requests of others on it.
-func TestAGatewayPassesOnNoFloatsInPlaceOfIntegers(t *testing.T) {
-	node := scripted(t, withBundles, func(h protocol.RequestHeader, payload []byte) []byte {
-		if h.HasFloats || h.Flags&protocol.FlagBundle != 0 {
-			t.Errorf("the node received the header %+v", h)
-		}
-		return echo(h, payload)
-	})
-	nc := greetWith(t, before(t, wire.Limits{}, node).Addr(), protocol.AllFeatures().Names()...)
-	check := func(op protocol.Op, sent, want protocol.Message) {
-		if got := exchangeFloats(t, nc, op, sent); !bytes.Equal(got, want.AppendTo(nil)) {
-			t.Errorf("the node received %s as %x, want %x", op, got, want.AppendTo(nil))
-		}
-	}
-	for op, m := range lateReads {
-		check(op, m, m)
-	}
-	check(protocol.OpPut, latePut, latePut)
-	query := lateScreen.AppendTo(nil)
-	check(protocol.OpPage, &protocol.Page{Op: protocol.OpScreen, Query: withFloats(t, query)}, &protocol.Page{Op: protocol.OpScreen, Query: query})
-
-	// These rankings would form a bundle, if their headers had integers.
+// These rankings form a bundle, which carries their headers unchanged.
+func TestABundleMayHaveHeadersWithFloats(t *testing.T) {
+	nc := greetWith(t, before(t, wire.Limits{}, realNode(t).Addr().String()).Addr(), protocol.AllFeatures().Names()...)
 	var frames []byte
 	for id := range uint64(4) {
 		h, payload, err := protocol.DecodeRequest(frameOf(protocol.RequestHeader{ID: id + 1})[protocol.FramePrefix:])

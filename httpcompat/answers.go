@@ -107,7 +107,7 @@ func (a *Answers) ask() (applied uint64, ok bool) {
 	if !a.h.adaptAtOnce(&a.result, a.decoder.Bounds(), a.endpoint.mode) {
 		return 0, false
 	}
-	if a.querier.Query(a.h.base, q, &a.result.Result) != nil || a.result.checkWhole() != nil {
+	if a.querier.Query(a.h.base, q, &a.result.Result) != nil {
 		return 0, false
 	}
 	if likelyText(&a.result.Result) > maxPassedBytes {

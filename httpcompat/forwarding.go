@@ -160,9 +160,6 @@ func (f *forwarding) confirm() {
 func (f *forwarding) writeResult(err error) Waker {
 	r := &f.x.request
 	size := leastText(&r.result.Result)
-	if err == nil {
-		err = r.result.checkWhole()
-	}
 	if err == nil && size >= bufpool.Least {
 		err = r.env.memory.roomFor(&r.result.Result, r.form)
 	}

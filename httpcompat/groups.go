@@ -22,13 +22,6 @@ func serveGroups(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	most := list.Groups
-	for _, d := range list.Dates {
-		most = max(most, d.Groups)
-	}
-	if err := r.checkWhole(&q.Screen, most); err != nil {
-		return response{}, err
-	}
 	if len(q.Dates) > 0 {
 		return groupsAtDates(&q, &list, r.form), nil
 	}

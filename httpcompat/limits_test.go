@@ -1,55 +1,11 @@
 package httpcompat
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// crowded loads a topic of n subjects with a report each.
-func crowded(t *testing.T, n int) *modelBackend {
-	t.Helper()
-	b := newModelBackend().load(t)
-	subjects, put := &protocol.PutSubjects{}, &protocol.Put{}
-	for i := range n {
-		s := protocol.NewSubject(fmt.Sprintf("c:%05d", i))
-		s.Topics = []string{"crowd"}
-		subjects.Subjects = append(subjects.Subjects, protocol.SubjectUpdate{Subject: s, Set: protocol.AllSubjectFields})
-		put.Reports = append(put.Reports, protocol.Report{Subject: s.Key, ReportDate: day("2023-12-31"), Values: []float64{float64(i)}})
-	}
-	for _, w := range []*protocol.Write{{Subjects: subjects}, {Put: put}} {
-		if _, err := b.apply(context.Background(), w); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return b
-}
-
-// The model cuts a result at the maximum, as a node of release 0.6.0 does.
-func TestAResultThatANodeHasCutIsRejected(t *testing.T) {
-	_, url := start(t, crowded(t, protocol.MaxLimit+1), quiet())
-	for _, c := range []struct {
-		path, body string
-		rejected   bool
-	}{
-		{pathSnapshot, `{"ids":"1001","topic":"crowd","limit":-1}`, true},
-		{pathSnapshot, `{"ids":"1001","topic":"crowd","limit":-1,"offset":1}`, false},
-		{pathSnapshot, `{"ids":"1001","topic":"crowd","limit":10000}`, false},
-		{"/api/v2/snapshot", `{"ids":"1001","topic":"crowd","limit":-1}`, true},
-		{"/api/v2/screen", `{"limit":-1}`, true},
-		{"/api/v2/screen/dates", `{"limit":-1,"at":["2023","2024"],"known_at":"latest"}`, true},
-		{"/data/v1/search", `{}`, true},
-	} {
-		r := send(t, "POST", url+c.path, c.body)
-		if rejected := strings.Contains(string(r.body), "more than the maximum of 10000 rows"); rejected != c.rejected {
-			t.Errorf("%s %s: %.200s", c.path, c.body, r.body)
-		}
-	}
-}
 
 func TestASearchWithoutATableReadsAllThree(t *testing.T) {
 	_, url := start(t, newModelBackend(), quiet())

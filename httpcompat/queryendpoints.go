@@ -41,9 +41,6 @@ func serveQuery(r *request) (response, error) {
 	if err = r.confirmRead(ctx, r.result.Applied, err); err != nil {
 		return response{}, r.at.postpone(explainDefaultIDs(&r.decoder, err))
 	}
-	if err := r.result.checkWhole(); err != nil {
-		return response{}, err
-	}
 	return r.result.response(), r.env.memory.expect(r.running, &r.result.Result, r.form)
 }
 

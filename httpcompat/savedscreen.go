@@ -36,9 +36,6 @@ func serveSavedScreen(r *request) (response, error) {
 	if _, err := r.fetch(protocol.OpScreen, q, &result.ScreenResult); err != nil {
 		return response{}, err
 	}
-	if err := r.checkWhole(q, result.Kept); err != nil {
-		return response{}, err
-	}
 	return withETag(r, result.response(q), &result), nil
 }
 

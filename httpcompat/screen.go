@@ -24,7 +24,7 @@ func serveScreen(r *request) (response, error) {
 	if err := r.route.checkDates(len(q.Dates) > 0, r.hasCursor()); err != nil {
 		return response{}, err
 	}
-	r.spellLimit(&q.Screen)
+	r.widen(&q.Limit)
 	if len(q.Dates) > 0 {
 		return screenAtDates(r, &q)
 	}
@@ -35,7 +35,7 @@ func serveScreen(r *request) (response, error) {
 	}
 	res := result.response(&q.Screen)
 	res.next = page.next
-	return res, r.checkWhole(&q.Screen, result.Kept)
+	return res, nil
 }
 
 // screenResult is the content of the response to a screen.

@@ -30,7 +30,6 @@ func screenAtDates(r *request, q *protocol.Backtest) (res response, err error) {
 	if r.form != formJSON {
 		return response{}, errRows
 	}
-	q.Known = q.Known.For(&q.Screen)
 	ctx, cancel := r.readContext()
 	defer cancel()
 	m := &moreDates{env: r.env, backend: r.backend.detach(), q: *q}
@@ -90,9 +89,6 @@ func (m *moreDates) appendPiece(ctx context.Context, dst []byte, send func([]byt
 	began, start, q, done, passed := time.Now(), len(dst), m.q, 0, 0
 	err := m.backend.Backtest(ctx, &q, &m.r, func() error {
 		if err := m.env.memory.expect(running.From(ctx), &m.r, formJSON); err != nil {
-			return err
-		}
-		if err := protocol.CheckWhole(q.Offset, m.r.Kept); err != nil && q.Limit == protocol.All {
 			return err
 		}
 		if m.any {

@@ -65,9 +65,6 @@ func searchTable(r *request, q *protocol.Search) (*searchPart, error) {
 		return nil, err
 	}
 	part.labels.KeyZone = r.result.adapted.keyZone()
-	if q.Limit == protocol.All {
-		return part, protocol.CheckWhole(q.Offset, part.Total)
-	}
 	return part, nil
 }
 

@@ -26,8 +26,6 @@ type decoder struct {
 	boundsErr *Error
 	// failedField is the name of the innermost field that could not be decoded.
 	failedField string
-	// floatForInteger is set once an integer has been read from a float.
-	floatForInteger bool
 }
 
 var decoders = sync.Pool{New: func() any {
@@ -57,7 +55,6 @@ func (l *layout) decode(c *cursor, message any) {
 		c.fail(err.Code, "%s", err.Message)
 	} else {
 		c.pos += len(d.checked)
-		c.floatForInteger = c.floatForInteger || d.floatForInteger
 	}
 	*d = decoder{lib: d.lib}
 	decoders.Put(d)
@@ -152,7 +149,6 @@ func (d *decoder) put(f *field, p *Put) *Error {
 		}
 		return c.err
 	}
-	d.floatForInteger = d.floatForInteger || c.floatForInteger
 	_, err := d.in.Seek(int64(c.pos), io.SeekCurrent)
 	return libraryError(err)
 }
@@ -252,7 +248,6 @@ func (d *decoder) integer() (bits uint64, negative bool, _ *Error) {
 		if err != nil {
 			return 0, false, libraryError(err)
 		}
-		d.floatForInteger = true
 		return integerOf(v)
 	}
 	// DecodeInt64 returns a negative number for a uint64 above MaxInt64, so the marker decides the

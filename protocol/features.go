@@ -14,8 +14,11 @@ import (
 //	Cadence Cadence `wire:"cadence,feature=numbers"`
 //
 // Nodes and gateways clear such a field in responses to clients that lack the feature. The SDK and
-// gateways do not send a request that sets the field to a node that lacks the feature. To add a
-// feature, append its name to the list features, and tag its fields. No other code needs to change.
+// gateways do not send a request that sets the field to a node that lacks the feature.
+//
+// A FeatureSet has only 64 bits, so a release adds at most one feature, which all its new fields
+// share. The first new field of a release appends that feature to the list features, named after
+// the release as in "release_1_2". Later fields only need the tag. No other code needs to change.
 //
 // A response field that is set only if the request uses its feature also has the tag option
 // "requested". Such a field never needs to be cleared, so gateways can forward the response without
@@ -31,20 +34,15 @@ var features = []string{
 	FeatureParams, FeatureCursors, FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness,
 	FeatureMarketZone, FeatureExpectedSubjects, FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers,
 	FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters, FeatureLocalMidnights, FeatureRowsTable,
-	"computed_keys", "tag_dates",
-	FeatureAddTopics,
-	FeatureGrants,
-	FeatureOverdue, FeatureForecasts,
-	FeatureAsFiled,
-	FeatureStaleReplies,
-	FeatureFormerKeys,
+	"computed_keys", "tag_dates", FeatureAddTopics, FeatureGrants, FeatureOverdue, FeatureForecasts, FeatureAsFiled,
+	FeatureStaleReplies, FeatureFormerKeys,
 }
 
 // baseRelease is the oldest release of nodes and gateways that clients work with. Its features are
 // the first baseFeatureCount of the list.
 const (
-	baseRelease      = "0.6.0"
-	baseFeatureCount = 40
+	baseRelease      = "0.7.0"
+	baseFeatureCount = 47
 )
 
 // RequiredFeatures returns the features that every supported node and gateway has. The remaining
@@ -127,10 +125,6 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 	case *Page:
 		if query, err := m.Open(); err == nil {
 			values = m.Op.RequestFeatures(query)
-		}
-	default:
-		if isForEndUser(m) {
-			values = FeatureSetOf(FeatureGrants)
 		}
 	}
 	return values | requestGates[o].used(m)

@@ -67,13 +67,17 @@ func listFields() string {
 }
 
 // unnegotiated returns a message for each field that a peer of the release would receive and could
-// not decode, and for each released field that was changed.
-func unnegotiated(released string, fields []wireField) (faults []string) {
+// not decode, for each released field that was changed, and for a second new feature.
+func unnegotiated(released string, current []string, fields []wireField) (faults []string) {
 	lines := strings.Split(strings.TrimSpace(released), "\n")
 	oldFeatures, missing := strings.Fields(lines[0])[1:], map[string][]string{}
 	for _, line := range lines[1:] {
 		group, _, _ := strings.Cut(line, " ")
 		missing[group] = append(missing[group], line)
+	}
+	added := slices.DeleteFunc(slices.Clone(current), func(name string) bool { return slices.Contains(oldFeatures, name) })
+	if len(added) > 1 {
+		faults = append(faults, fmt.Sprintf("the features %q are all new, but a release adds only one; see features.go", added))
 	}
 	for _, f := range fields {
 		switch rest, old := missing[f.group]; {
@@ -83,7 +87,7 @@ func unnegotiated(released string, fields []wireField) (faults []string) {
 		case len(rest) > 0:
 			faults = append(faults, fmt.Sprintf("%q takes the place of the released field %q; add fields at the end", f, rest[0]))
 		case f.feature == "" || slices.Contains(oldFeatures, f.feature):
-			faults = append(faults, fmt.Sprintf("%s.%s is new and needs a new feature in its tag; see features.go", f.group, f.name))
+			faults = append(faults, fmt.Sprintf("%s.%s is new and needs the new feature of this release in its tag; see features.go", f.group, f.name))
 		}
 	}
 	for _, rest := range missing {
@@ -104,7 +108,7 @@ func TestEveryNewFieldHasANewFeature(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, fault := range unnegotiated(string(released), wireFields()) {
+	for _, fault := range unnegotiated(string(released), features, wireFields()) {
 		t.Error(fault)
 	}
 	text := readSpec(t)
@@ -126,15 +130,22 @@ func TestUnnegotiatedFieldsAreFound(t *testing.T) {
 		"unchanged":          {[]wireField{name, series}, ""},
 		"a new feature":      {[]wireField{name, series, {"Table", "Keep", "retention"}}, ""},
 		"a new message":      {[]wireField{name, series, {"Feed", "Name", ""}}, ""},
-		"no feature":         {[]wireField{name, series, {"Table", "Keep", ""}}, "needs a new feature"},
-		"a released feature": {[]wireField{name, series, {"Table", "Keep", "numbers"}}, "needs a new feature"},
+		"no feature":         {[]wireField{name, series, {"Table", "Keep", ""}}, "needs the new feature"},
+		"a released feature": {[]wireField{name, series, {"Table", "Keep", "numbers"}}, "needs the new feature"},
 		"not at the end":     {[]wireField{name, {"Table", "Keep", "retention"}, series}, "at the end"},
 		"removed":            {[]wireField{name}, "is gone"},
 	} {
-		got := strings.Join(unnegotiated(released, tt.fields), "; ")
+		got := strings.Join(unnegotiated(released, []string{"numbers", "retention"}, tt.fields), "; ")
 		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", what, got, tt.want)
 		}
+	}
+}
+
+func TestASecondNewFeatureIsFound(t *testing.T) {
+	faults := unnegotiated("features numbers\n", []string{"numbers", "first", "second"}, nil)
+	if len(faults) != 1 || !strings.Contains(faults[0], "a release adds only one") {
+		t.Errorf("the faults are %q", faults)
 	}
 }
 
@@ -238,7 +249,7 @@ func TestAServerNeedsAllFeaturesThatDoNotDependOnItsListener(t *testing.T) {
 		w := Welcome{Features: (AllFeatures() &^ FeatureSetOf(name)).Names()}
 		err := w.CheckRelease()
 		if !slices.Contains(perListener, name) {
-			checkError(t, err, CodeUnsupported, "upgrade the nodes and gateways to 0.6.0 or later first")
+			checkError(t, err, CodeUnsupported, "upgrade the nodes and gateways to 0.7.0 or later first")
 		} else if err != nil {
 			t.Errorf("without %s: %v", name, err)
 		}

@@ -46,10 +46,6 @@ type RequestHeader struct {
 	Trace    []byte // with FlagTrace: a context for tracing, at most MaxTrace bytes
 	MinIndex uint64 // with FlagAtLeast: the applied index to wait for
 	User     []byte // with FlagUser: for whom a gateway asks, for the node's audit log; at most MaxUser bytes
-
-	// HasFloats is set by Read if the header has a float in place of an integer. Such a header must
-	// not be passed on to a node as it is (see Op.DecodePayload).
-	HasFloats bool
 }
 
 // ReplyHeader is what every reply says besides its payload.
@@ -188,7 +184,6 @@ func (r *RequestHeader) Read(body []byte) (payload []byte, err error) {
 		c.field = "user"
 		r.User = c.short(MaxUser)
 	}
-	r.HasFloats = c.floatForInteger
 	return c.payload(n, elements)
 }
 

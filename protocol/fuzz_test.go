@@ -132,7 +132,6 @@ func FuzzRequest(f *testing.F) {
 			t.Fatalf("%x decodes to %+v with %d bytes of payload", body, h, len(payload))
 		}
 		frame := FinishFrame(append(BeginRequest(nil, &h), payload...), 0)
-		h.HasFloats = false // BeginRequest writes integers.
 		again, rest, err := DecodeRequest(frame[FramePrefix:])
 		if diff := cmp.Diff(h, again, equal); err != nil || diff != "" || !bytes.Equal(rest, payload) {
 			t.Fatalf("%x appended again: %v\n%s", body, err, diff)

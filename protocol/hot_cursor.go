@@ -18,8 +18,6 @@ type cursor struct {
 	field   string // the field of it that is being read, where it is read without a layout
 	err     *Error
 	fault   string // the field that err is about; "" = not known
-	// floatForInteger is set once an integer has been read from a float.
-	floatForInteger bool
 }
 
 // fail keeps the first error, and the field it is about where that is known.

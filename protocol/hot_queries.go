@@ -130,12 +130,6 @@ func (s *Snapshot) AppendTo(dst []byte) []byte {
 
 // Decode reads the message, which then points into payload.
 func (s *Snapshot) Decode(payload []byte) error {
-	c := cursor{buf: payload, message: "Snapshot"}
-	s.decode(&c)
-	return c.end()
-}
-
-func (s *Snapshot) decode(c *cursor) {
 	s.View.reset()
 	s.Ranking = Ranking{}
 	s.Subjects, s.Topic = s.Subjects[:0], ""
@@ -143,31 +137,33 @@ func (s *Snapshot) decode(c *cursor) {
 	s.Range = Range{}
 	s.Where = ""
 	s.Notices = false
+	c := cursor{buf: payload, message: "Snapshot"}
 	f := c.fields(8)
-	if f.next(c, "view") {
-		s.View.decode(c)
+	if f.next(&c, "view") {
+		s.View.decode(&c)
 	}
-	if f.next(c, "ranking") {
-		s.Ranking.decode(c)
+	if f.next(&c, "ranking") {
+		s.Ranking.decode(&c)
 	}
-	if f.next(c, "subjects") {
+	if f.next(&c, "subjects") {
 		s.Subjects = c.strings(s.Subjects, maxList)
 	}
-	if f.next(c, "topic") {
+	if f.next(&c, "topic") {
 		s.Topic = c.str()
 	}
-	if f.next(c, "timestamp") {
+	if f.next(&c, "timestamp") {
 		s.Timestamp = c.instant()
 	}
-	if f.next(c, "range") {
-		s.Range.decode(c)
+	if f.next(&c, "range") {
+		s.Range.decode(&c)
 	}
-	if f.next(c, "where") {
+	if f.next(&c, "where") {
 		s.Where = c.str()
 	}
-	if f.next(c, "notices") {
+	if f.next(&c, "notices") {
 		s.Notices = c.uint(1) != 0
 	}
+	return c.end()
 }
 
 // AppendTo appends the message.
@@ -188,33 +184,29 @@ func (p *Period) AppendTo(dst []byte) []byte {
 
 // Decode reads the message, which then points into payload.
 func (p *Period) Decode(payload []byte) error {
-	c := cursor{buf: payload, message: "Period"}
-	p.decode(&c)
-	return c.end()
-}
-
-func (p *Period) decode(c *cursor) {
 	p.View.reset()
 	*p = Period{View: p.View, Subjects: p.Subjects[:0]}
+	c := cursor{buf: payload, message: "Period"}
 	f := c.fields(6)
-	if f.next(c, "view") {
-		p.View.decode(c)
+	if f.next(&c, "view") {
+		p.View.decode(&c)
 	}
-	if f.next(c, "subjects") {
+	if f.next(&c, "subjects") {
 		p.Subjects = c.strings(p.Subjects, maxList)
 	}
-	if f.next(c, "range") {
-		p.Range.decode(c)
+	if f.next(&c, "range") {
+		p.Range.decode(&c)
 	}
-	if f.next(c, "omit_inherited") {
+	if f.next(&c, "omit_inherited") {
 		p.OmitInherited = c.uint(1) != 0
 	}
-	if f.next(c, "adjusted") {
+	if f.next(&c, "adjusted") {
 		p.Adjusted = c.uint(1) != 0
 	}
-	if f.next(c, "as_filed") {
+	if f.next(&c, "as_filed") {
 		p.AsFiled = c.uint(1) != 0
 	}
+	return c.end()
 }
 
 // AppendTo appends the message.
@@ -235,28 +227,24 @@ func (r *Recent) AppendTo(dst []byte) []byte {
 
 // Decode reads the message, which then points into payload.
 func (r *Recent) Decode(payload []byte) error {
-	c := cursor{buf: payload, message: "Recent"}
-	r.decode(&c)
-	return c.end()
-}
-
-func (r *Recent) decode(c *cursor) {
 	r.View.reset()
 	*r = Recent{View: r.View, Subjects: r.Subjects[:0], Periods: r.Periods[:0]}
+	c := cursor{buf: payload, message: "Recent"}
 	f := c.fields(5)
-	if f.next(c, "view") {
-		r.View.decode(c)
+	if f.next(&c, "view") {
+		r.View.decode(&c)
 	}
-	if f.next(c, "subjects") {
+	if f.next(&c, "subjects") {
 		r.Subjects = c.strings(r.Subjects, maxList)
 	}
-	if f.next(c, "periods") {
+	if f.next(&c, "periods") {
 		r.Periods = c.ints(r.Periods, maxList)
 	}
-	if f.next(c, "limit") {
+	if f.next(&c, "limit") {
 		r.Limit = c.count()
 	}
-	if f.next(c, "adjusted") {
+	if f.next(&c, "adjusted") {
 		r.Adjusted = c.uint(1) != 0
 	}
+	return c.end()
 }

@@ -4,17 +4,13 @@ import (
 	"testing"
 )
 
-func TestOnlyANodeWithGrantsServesEndUsersAndRestrictedLists(t *testing.T) {
-	saved := Screen{Saved: "s", EndUserRows: 10}
+func TestRestrictedListsNeedTheFeatureGrants(t *testing.T) {
 	list := &ListSubjects{Permitted: []string{"px"}}
 	for _, c := range []struct {
 		op    Op
 		m     Message
 		needs bool
 	}{
-		{OpScreen, &saved, true},
-		{OpResolve, &Resolve{Request: Backtest{Screen: saved}}, true},
-		{OpPage, &Page{Op: OpScreen, Query: saved.AppendTo(nil)}, true},
 		{OpScreen, &Screen{TopPerFirst: true}, true},
 		{OpSubjects, list, true},
 		{OpPage, &Page{Op: OpSubjects, Query: list.AppendTo(nil)}, true},

@@ -51,28 +51,7 @@ func (p *Page) Open() (Message, error) {
 func (p *Page) AppendTo(dst []byte) []byte { return pageLayout.appendTo(dst, p) }
 
 // Decode reads the message, which borrows from payload.
-func (p *Page) Decode(payload []byte) error {
-	c := cursor{buf: payload, message: "Page"}
-	p.decode(&c)
-	return c.end()
-}
-
-// decode also replaces a query that has floats in place of integers by its usual encoding. The
-// bytes of the query identify its cursor, so they must be the same on every route to the cursor's
-// node. An invalid query is left for Open to reject.
-func (p *Page) decode(c *cursor) {
-	pageLayout.decode(c, p)
-	mayHaveFloats := bytes.IndexByte(p.Query, markFloat32) >= 0 || bytes.IndexByte(p.Query, markFloat64) >= 0
-	if c.err != nil || !mayHaveFloats || !hasPages(p.Op) {
-		return
-	}
-	query := p.Op.Operation().Request()
-	hasFloats, err := p.Op.DecodePayload(query, p.Query)
-	if err == nil && hasFloats {
-		p.Query = query.AppendTo(nil)
-		c.floatForInteger = true
-	}
-}
+func (p *Page) Decode(payload []byte) error { return pageLayout.decodeMessage(payload, p) }
 
 // PageResult is the response to Page.
 type PageResult struct {

@@ -32,7 +32,7 @@ type Watch struct {
 // NewWatch returns a Watch for a *Screen, *Snapshot or *SelectSnapshot. It keeps no reference to
 // query.
 func NewWatch(query Message) *Watch {
-	return &Watch{Op: PreparedOp(query), Query: SpellLimit(query).AppendTo(nil)}
+	return &Watch{Op: PreparedOp(query), Query: query.AppendTo(nil)}
 }
 
 // Open decodes a copy of the query. It returns an error if the query cannot be watched.

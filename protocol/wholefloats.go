@@ -1,10 +1,6 @@
 package protocol
 
-import (
-	"math"
-	"reflect"
-	"sync"
-)
+import "math"
 
 // JavaScript's msgpack libraries write integers beyond 32 bits as floats, so the decoders accept a
 // whole float wherever they expect an integer. The fast paths decline such a request. The encoders
@@ -27,54 +23,9 @@ func integerOf(v float64) (bits uint64, negative bool, _ *Error) {
 
 // wholeFloat reads an integer from the float at the cursor.
 func (c *cursor) wholeFloat() (bits uint64, negative bool) {
-	c.floatForInteger = true
 	bits, negative, err := integerOf(c.float())
 	if err != nil {
 		c.fail(err.Code, "%s", err.Message)
 	}
 	return bits, negative
 }
-
-// DecodePayload decodes a request of the operation into m, which must come from Operation.Request.
-// It is like m.Decode, but also reports whether the payload has a float in place of an integer.
-//
-// Such a request must be encoded again before it is passed on. A node of release 0.6.0 rejects the
-// float and closes the connection, which carries the requests of other clients too.
-func (o Op) DecodePayload(m Message, payload []byte) (hasFloats bool, _ error) {
-	l := requestLayouts()[o]
-	if l == nil {
-		return false, m.Decode(payload)
-	}
-	c := cursor{buf: payload, message: l.name}
-	// The cases name concrete types, because a call through an interface would move c to the heap.
-	switch m := m.(type) {
-	case *Snapshot:
-		m.decode(&c)
-	case *Period:
-		m.decode(&c)
-	case *Recent:
-		m.decode(&c)
-	case *Put:
-		m.decode(&c)
-	case *Page:
-		m.decode(&c)
-	default:
-		l.decode(&c, m)
-	}
-	return c.floatForInteger, c.end()
-}
-
-// requestLayouts returns the layout of each operation's request, or nil if the request is Empty.
-var requestLayouts = sync.OnceValue(func() *[MaxOp + 1]*layout {
-	var layouts [MaxOp + 1]*layout
-	for op, o := range operations {
-		if !o.Spoken() {
-			continue
-		}
-		t := reflect.Indirect(reflect.ValueOf(o.Request())).Type()
-		if t != reflect.TypeFor[Empty]() {
-			layouts[op] = newLayout(t, "")
-		}
-	}
-	return &layouts
-})

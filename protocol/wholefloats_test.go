@@ -11,20 +11,18 @@ import (
 )
 
 // withFloats returns a msgpack value with floats in place of the integers that a float64 holds
-// exactly, and whether it had any. Like JavaScript's libraries, it leaves larger integers alone.
-func withFloats(t *testing.T, encoded []byte) (_ []byte, changed bool) {
+// exactly. Like JavaScript's libraries, it leaves larger integers alone.
+func withFloats(t *testing.T, encoded []byte) []byte {
 	t.Helper()
 	var convert func(v any) any
 	convert = func(v any) any {
 		switch v := v.(type) {
 		case uint64:
 			if v <= 1<<53 {
-				changed = true
 				return float64(v)
 			}
 		case int64:
 			if v >= -1<<53 {
-				changed = true
 				return float64(v)
 			}
 		case []any:
@@ -38,31 +36,18 @@ func withFloats(t *testing.T, encoded []byte) (_ []byte, changed bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return converted, changed
+	return converted
 }
 
 func TestEveryRequestAcceptsWholeFloatsForIntegers(t *testing.T) {
 	for _, s := range requestSamples() {
 		t.Run(s.name, func(t *testing.T) {
 			plain := s.payload()
-			floats, changed := withFloats(t, plain)
+			floats := withFloats(t, plain)
 			checkLayout(t, s.empty, floats)
 			m := s.empty()
 			if err := m.Decode(floats); err != nil || !bytes.Equal(m.AppendTo(nil), plain) {
 				t.Errorf("Decode: %v\n%s", err, cmp.Diff(s.want(), m, equal))
-			}
-			if !s.op.Operation().Spoken() {
-				return
-			}
-			for _, c := range []struct {
-				payload   []byte
-				hasFloats bool
-			}{{plain, false}, {floats, changed}} {
-				m := s.op.Operation().Request()
-				hasFloats, err := s.op.DecodePayload(m, c.payload)
-				if err != nil || hasFloats != c.hasFloats || !bytes.Equal(m.AppendTo(nil), plain) {
-					t.Errorf("DecodePayload of %x: %+v, %t, %v", c.payload, m, hasFloats, err)
-				}
 			}
 		})
 	}
@@ -71,9 +56,8 @@ func TestEveryRequestAcceptsWholeFloatsForIntegers(t *testing.T) {
 func TestAHeaderAcceptsWholeFloatsForIntegers(t *testing.T) {
 	want := RequestHeader{ID: 1 << 40, Op: OpSnapshot, Flags: FlagAtLeast, Deadline: 250, MinIndex: 1 << 50}
 	plain := appendNil(BeginRequest(nil, &want))[FramePrefix:]
-	floats, _ := withFloats(t, plain)
+	floats := withFloats(t, plain)
 	for _, body := range [][]byte{plain, floats} {
-		want.HasFloats = !bytes.Equal(body, plain)
 		got, _, err := DecodeRequest(body)
 		if diff := cmp.Diff(want, got, equal); err != nil || diff != "" {
 			t.Errorf("%x: %v\n%s", body, err, diff)

@@ -67,9 +67,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 		report.Copied(f, t, sum)
 		if o.DatedBy != "" && t.Overdue == "" { // A value holds until it changes.
 			never := &protocol.PutTables{Tables: []protocol.Table{{Name: t.Name, Overdue: protocol.OverdueNever}}}
-			if err := w.PutTables(ctx, never); fault.AwaitsNodes(err) {
-				report.Warnf(o.Name, "once all nodes are upgraded, run feed resume, so that the unchanged values of %s never count as overdue", t.Name)
-			} else if err != nil {
+			if err := w.PutTables(ctx, never); err != nil {
 				return err
 			}
 		}

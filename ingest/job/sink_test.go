@@ -11,8 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// gatedTarget accepts only writes without undo, as a master of release 0.6.0 may while a node is
-// down.
+// gatedTarget accepts only writes without undo.
 type gatedTarget struct{ destination.Target }
 
 func (gatedTarget) Put(_ context.Context, w *protocol.Put) error {

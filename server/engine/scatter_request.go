@@ -4,10 +4,8 @@ import (
 	"context"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
-	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
@@ -100,48 +98,12 @@ func (e *Engine) forward(ctx context.Context, mixed *exchange.VersionError, try 
 	case q.change != protocol.Change{}:
 		c.Op, c.Request, c.Prepared = protocol.OpExecute, &protocol.Execute{Change: q.change}, q.message
 	}
-	spellOutDefaults(&c)
-	c.Request = protocol.SpellLimit(c.Request)
 	operation.Clear(q.response) // it may refer to this engine's subjects, which a decoder would overwrite
 	nodes := slices.Sorted(slices.Values(mixed.Nodes))
 	var err error
 	running.From(ctx).Idle(func() { err = to.Forward(ctx, nodes[try%len(nodes)], index, c) })
 	q.hideNumbers()
 	return err
-}
-
-// spellOutDefaults makes a screen that is forwarded mean the same to a node of release 0.6.0, which
-// sees all declarations by default, and keeps all subjects without the option fresh.
-func spellOutDefaults(c *operation.Call) {
-	asked, isScreen := c.Request.(protocol.Screening)
-	if execution, ok := c.Request.(*protocol.ExecuteScreen); ok {
-		prepared := *c.Prepared.(*protocol.Screen)
-		if single := override.Screen(prepared, &execution.ScreenChange); len(execution.Dates) > 0 {
-			execution.Known = execution.Known.For(&single)
-		} else if !single.KnownAt.Given {
-			execution.KnownAt = single.At
-		}
-		prepared.Fresh = strings.TrimPrefix(prepared.Fresh, protocol.FreshNone)
-		c.Prepared = &prepared
-	}
-	if !isScreen {
-		return
-	}
-	asked = operation.Copy(asked)
-	q := asked.Question()
-	q.Fresh = strings.TrimPrefix(q.Fresh, protocol.FreshNone)
-	switch many := asked.(type) {
-	case *protocol.Backtest:
-		many.Known = many.Known.For(q)
-	case *protocol.Groups:
-		if len(many.Dates) > 0 {
-			many.Known = many.Known.For(q)
-		}
-	}
-	if !q.KnownAt.Given && q.Saved == "" {
-		q.KnownAt = q.At
-	}
-	c.Request = asked
 }
 
 // hideNumbers removes the subject numbers from the result of a prepared query, which never has

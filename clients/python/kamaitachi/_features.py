@@ -8,20 +8,18 @@ from ._schema import SETTINGS
 from .errors import UnsupportedError
 
 #: The oldest release of nodes and gateways that this client works with.
-BASE_RELEASE = "0.6.0"
+BASE_RELEASE = "0.7.0"
 
 #: Every node and gateway has these features, from BASE_RELEASE on.
 REQUIRED: List[str] = [
     "repeats", "numbers", "join", "settings", "options", "notices", "formulas", "undo", "search", "shards",
     "share_counts", "zero_is_loss", "log_last", "table_imports", "params", "cursors", "weights", "staleness",
     "market_zone", "computed_keys", "fresh_formulas", "screen_details", "adjusted", "filters", "tag_dates",
-    "local_midnights", "rows_table",
+    "local_midnights", "rows_table", "add_topics", "overdue", "forecasts", "stale_replies", "former_keys",
 ]
 
 #: A server may lack these features, so a request that uses one names it in Request.needs. Those of later releases belong here.
-OPTIONAL: List[str] = [
-    "watch", "panel", "add_topics", "stale_replies", "former_keys", *(setting.feature for setting in SETTINGS if setting.feature),
-]
+OPTIONAL: List[str] = ["watch", "panel", *(setting.feature for setting in SETTINGS if setting.feature)]
 
 FEATURES: List[str] = [*REQUIRED, *OPTIONAL]
 

@@ -245,8 +245,6 @@ def _resolve(
     fields = many.pop("screen")
     if not many["dates"] and fields["at"] is None and known.get("known") == _AT_DATE:
         raise ValueError(f"known_at is {known_at!r}, which requires a date in at")
-    if many["dates"] and not many["known"]:  # Nodes of earlier releases have no default.
-        many["known"] = _AT_DATE
     midnights = eastern_midnights([reading(at)])
     if midnights and (yield from stores_instants((yield market_of(fields["table"])), fields, midnights)):
         fields["at"] = midnights[0].date

@@ -7,8 +7,8 @@ from typing import Any, Dict, List, Optional, Tuple
 from ._notices import warn_caller
 from .times import DAY
 
-#: The feature of nodes that can add topics, and the topic_mode of a SubjectUpdate that does so.
-ADD_TOPICS, _ADD_UNDATED = "add_topics", 1
+#: The topic_mode of a SubjectUpdate that adds its topics.
+_ADD_UNDATED = 1
 
 
 class Lists:
@@ -19,8 +19,6 @@ class Lists:
         self._topics: Dict[str, Dict[Optional[int], List[str]]] = {}  # The whole lists so far, by subject and day.
         self._tags: Dict[Tuple[str, Optional[int], str], List[str]] = {}  # The tags so far, by subject, day and kind.
         self._replaced: Dict[str, str] = {}  # For each subject, a tag that a later row lacks.
-        #: The feature that a node needs for the updates, or "".
-        self.needs = ""
 
     def complete(self, update: Dict[str, Any]) -> None:
         """Takes the fields of the next SubjectUpdate, and changes them so that they keep the topics of earlier rows."""
@@ -39,7 +37,7 @@ class Lists:
     def _complete_topics(self, update: Dict[str, Any], key: str, day: Optional[int]) -> None:
         # After a dated list, an undated row is the start of the subject's history in this call.
         if day is None and not self._replace and key not in self._topics:
-            update["topic_mode"], self.needs = _ADD_UNDATED, ADD_TOPICS
+            update["topic_mode"] = _ADD_UNDATED
             return
         days = self._topics.setdefault(key, {})
         if update["topics"]:

@@ -30,6 +30,6 @@ SETTINGS = (
     Setting("market_zone", "text", ""),
     Setting("local_midnights", "flag", ""),
     Setting("rows_table", "text", ""),
-    Setting("overdue", "text", "overdue"),
-    Setting("forecasts", "flag", "forecasts"),
+    Setting("overdue", "text", ""),
+    Setting("forecasts", "flag", ""),
 )

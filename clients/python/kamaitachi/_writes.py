@@ -131,15 +131,8 @@ def put_subjects(rows: Rows, *, replace: bool = False, reuse_keys: bool = False)
     return (yield from _update_subjects(updates, reuse_keys))
 
 
-class _Updates(NamedTuple):
-    """Packed updates of subjects, and the feature that a node needs for them."""
-
-    packed: List[bytes]
-    needs: str
-
-
-def _subject_updates(rows: Iterable[Tuple[int, Dict[str, Any]]], replace: bool) -> _Updates:
-    """Returns the updates of numbered rows, and warns of the tags that they take from each other."""
+def _subject_updates(rows: Iterable[Tuple[int, Dict[str, Any]]], replace: bool) -> List[bytes]:
+    """Returns the packed updates of numbered rows, and warns of the tags that they take from each other."""
     packed: List[bytes] = []
     lists = Lists(replace)
     for row, values in rows:
@@ -150,10 +143,10 @@ def _subject_updates(rows: Iterable[Tuple[int, Dict[str, Any]]], replace: bool) 
         except (ValueError, TypeError, OverflowError) as error:
             raise numbered(row, error) from None
     lists.warn()
-    return _Updates(packed, lists.needs)
+    return packed
 
 
-def _update_subjects(updates: _Updates, reuse_keys: bool = False) -> Writing:
+def _update_subjects(updates: List[bytes], reuse_keys: bool = False) -> Writing:
     def shadowed(answer: Dict[str, Any], applied: int) -> int:
         if answer["subjects"]:
             some = ", ".join(answer["subjects"][:3])
@@ -163,9 +156,9 @@ def _update_subjects(updates: _Updates, reuse_keys: bool = False) -> Writing:
 
     def request(part: List[bytes]) -> Request[int]:
         fields = {"subjects": part, "tell": 1, "reuse_keys": int(reuse_keys)}
-        return Request("PUT_SUBJECTS", fields, shadowed, needs="former_keys" if reuse_keys else updates.needs)
+        return Request("PUT_SUBJECTS", fields, shadowed)
 
-    return (yield from _in_parts(updates.packed, request))
+    return (yield from _in_parts(updates, request))
 
 
 def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
@@ -255,7 +248,7 @@ def rename(subject: str, to: str, *, dry_run: bool = False, join: bool = False, 
     ``reuse_keys`` allows ``to`` to be a former key of another subject. Reads still find the subject by its old key.
     """
     fields = {"from": subject, "to": to, "dry": int(dry_run), "join": int(join), "reuse_keys": int(reuse_keys)}
-    return Request("RENAME", fields, _removed, needs="former_keys" if reuse_keys else "")
+    return Request("RENAME", fields, _removed)
 
 
 def _removed(answer: Dict[str, int], applied: int) -> Removed:

@@ -158,9 +158,6 @@ def recent(
         "limit": limited(limit),
         "adjusted": int(adjusted),
     }
-    if fields["limit"] == -1 and not fields["periods"]:  # RECENT stops at 1,000 reports; PERIOD has all, in the same order
-        types = fields["view"]["report_types"] or None
-        return period(asked, keys, known_at=known_at, superseded=superseded, report_types=types, table=table, adjusted=adjusted)
     return with_local_periods(Request("RECENT", fields, answers.result(asked), first(keys)), ends)
 
 

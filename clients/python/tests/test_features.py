@@ -9,7 +9,7 @@ from kamaitachi._schema import SETTINGS
 
 from .node import Node
 
-REMEDY = "upgrade the nodes and gateways to 0.6.0 or later first"
+REMEDY = "upgrade the nodes and gateways to 0.7.0 or later first"
 
 
 def without(feature):
@@ -28,7 +28,7 @@ class Features(unittest.TestCase):
             async with AsyncClient(self.node.native) as client:
                 await client.formulas()
 
-        with without("rows_table"):
+        with without("former_keys"):
             with self.assertRaisesRegex(UnsupportedError, REMEDY), Client(self.node.native) as client:
                 client.formulas()
             with self.assertRaisesRegex(UnsupportedError, REMEDY):

@@ -216,8 +216,6 @@ export class Client {
   async #json<T>(path: string, body: unknown, { signal, anyAge }: CallOptions = {}): Promise<T> {
     const response = await this.request(path, { body, signal, anyAge })
     const result = await connected(response.json(), signal)
-    const stale = result.stale ?? staleness(response) // a server of release 0.6.0 sends only the header
-    if (stale) result.stale = stale
     if (result.error) throw new KamaitachiError(result.error) // of a stream that had begun
     return result
   }

@@ -33,11 +33,7 @@ test("an index that the cluster does not have is forgotten", async () => {
   assert.deepEqual(sent, ["7", "2"])
 })
 
-test("a server that neither allows nor knows the header is asked until it shows the write", async () => {
-  const { client, sent } = await writer((index, attempt) => {
-    if (index) throw new TypeError("Failed to fetch") // as a browser does after the preflight
-    return { "X-Kamaitachi-Applied": attempt < 3 ? "6" : "7" }
-  })
-  await client.screen({})
-  assert.deepEqual(sent, ["7", undefined, undefined])
+test("a response that ignores the header and lacks the write is an error", async () => {
+  const { client } = await writer(() => ({ "X-Kamaitachi-Applied": "6" }))
+  await assert.rejects(client.screen({}), { status: 502, message: /let proxies pass the header/ })
 })

@@ -274,7 +274,7 @@ func askRecent(f *pflag.FlagSet, a *asked) asker {
 			}
 		}
 		var r protocol.Result
-		err := c.Query(ctx, q.Uncapped(), &r)
+		err := c.Query(ctx, &q, &r)
 		return resultGrid(&r), err
 	}
 }

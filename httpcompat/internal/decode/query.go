@@ -20,8 +20,7 @@ var queryKinds = [protocol.MaxOp + 1]queryKind{
 		return &q.period, b.period(&q.period)
 	}},
 	protocol.OpRecent: {recentFields, func(b *body, q *queries) (protocol.Query, error) {
-		err := b.recent(&q.recent)
-		return q.recent.Uncapped(), err
+		return &q.recent, b.recent(&q.recent)
 	}},
 	protocol.OpSelectSnapshot: {selectSnapshotFields, func(b *body, q *queries) (protocol.Query, error) {
 		return &q.selectSnapshot, b.selectSnapshot(&q.selectSnapshot)
@@ -102,9 +101,6 @@ func (b *body) snapshot(q *protocol.Snapshot) (err error) {
 	}
 	if q.Subjects, err = b.askedSubjects(); err != nil {
 		return err
-	}
-	if q.Limit == 0 && len(q.Subjects) > protocol.DefaultLimit { // This is protocol.SpellLimit without its copy.
-		q.Limit = protocol.All
 	}
 	b.fillUsual(&q.View)
 	q.Range, err = b.span()

@@ -149,9 +149,6 @@ func (c *Client) write(ctx context.Context, w protocol.WriteMessage, response pr
 	if response == nil {
 		response = &empty
 	}
-	if subjects, ok := w.(*protocol.PutSubjects); ok {
-		return c.putSubjects(ctx, subjects, response, opts)
-	}
 	req := request{op: w.Op(), class: classWrite, in: w, out: response, opts: opts}
 	index, err = c.do(ctx, &req)
 	if removed, ok := response.(*protocol.Removed); ok {

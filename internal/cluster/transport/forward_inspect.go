@@ -46,15 +46,8 @@ func (r *requestInspector) inspect(raw *RawRequest, req *request) error {
 	if len(raw.Payload) > maxKeptPayload {
 		r.requests[raw.Op] = nil
 	}
-	hasFloats, err := raw.Op.DecodePayload(m, raw.Payload)
-	if err != nil {
+	if err := m.Decode(raw.Payload); err != nil {
 		return err
-	}
-	if hasFloats {
-		// A node of the previous release accepts only integers.
-		withIntegers := *raw
-		withIntegers.Payload = m.AppendTo(nil)
-		req.raw = &withIntegers
 	}
 	if w, ok := m.(protocol.WriteMessage); ok {
 		// Without an origin, a node cannot tell a retry from a new write.

@@ -231,11 +231,6 @@ func (e *Export) ask(ctx context.Context) error {
 	e.ahead = answered
 	query := func() {
 		a.err = e.reader.Query(ctx, &q, &a.Result)
-		if q.AsFiled && errors.Is(a.err, protocol.ErrUnsupported) {
-			// During an upgrade, a node of release 0.6 omits only the values that splits change.
-			q.AsFiled, q.OmitInherited = false, true
-			a.err = e.reader.Query(ctx, &q, &a.Result)
-		}
 		answered <- a
 	}
 	if e.o.Ahead {

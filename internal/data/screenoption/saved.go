@@ -138,8 +138,8 @@ func (k KnownAt) UnmarshalText(text []byte) error {
 	return err
 }
 
-// SpellKnowledge spells out the default of known_at if a screen has many dates, since nodes of
-// earlier releases reject such a screen without it.
+// SpellKnowledge spells out the default of known_at if a screen has many dates, because stored
+// screens have it spelled out, and an unchanged definition must compare equal with them.
 func SpellKnowledge(s *protocol.SavedScreen) {
 	if len(s.Dates) > 0 && !s.Screen.KnownAt.Given {
 		s.Known = s.Known.For(&s.Screen)

@@ -54,8 +54,8 @@ func TestResolveWritesWholeLists(t *testing.T) {
 		for text := range strings.FieldsSeq(c.updates) {
 			w.Subjects = append(w.Subjects, update(text, c.mode))
 		}
-		resolved, err := Resolve(&w, storedAs(c.stored))
-		if err != nil || resolved.Expected == 0 || HasMode(resolved) || !HasMode(&w) {
+		resolved, err := resolve(&w, storedAs(c.stored))
+		if err != nil || resolved.Expected == 0 || hasMode(resolved) || !hasMode(&w) {
 			t.Fatalf("%s: %+v, %v", c.name, resolved, err)
 		}
 		var got []string
@@ -75,7 +75,7 @@ func TestResolveWritesWholeLists(t *testing.T) {
 func TestResolveRejectsBadUpdates(t *testing.T) {
 	full := "0:" + strings.Repeat("x", protocol.MaxTopics)
 	for _, u := range []protocol.SubjectUpdate{update("0:a", protocol.AddTopics), update("0:x", protocol.AddTopics+1)} {
-		if _, err := Resolve(&protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{u}}, storedAs(full)); !errors.Is(err, protocol.ErrBadRequest) {
+		if _, err := resolve(&protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{u}}, storedAs(full)); !errors.Is(err, protocol.ErrBadRequest) {
 			t.Errorf("mode %d: %v", u.TopicMode, err)
 		}
 	}

@@ -29,16 +29,16 @@ const (
 	conflictPause = time.Millisecond
 )
 
-// HasMode reports whether an update of a write has a TopicMode, so that the write must go through
-// Put or Resolve before it enters a log.
-func HasMode(w *protocol.PutSubjects) bool {
+// hasMode reports whether an update of a write has a TopicMode, so that the write must go through
+// Put or resolve before it enters a log.
+func hasMode(w *protocol.PutSubjects) bool {
 	return slices.ContainsFunc(w.Subjects, func(u protocol.SubjectUpdate) bool { return u.TopicMode != protocol.ReplaceTopics })
 }
 
 // Put performs any write of subjects, and does not change w. If another writer changes the subjects
 // between the read and the write, Put begins again, unless w has a condition of its own.
 func Put(ctx context.Context, w *protocol.PutSubjects, d Destination) (index uint64, err error) {
-	if !HasMode(w) {
+	if !hasMode(w) {
 		return d.Write(ctx, w)
 	}
 	for attempt := 1; ; attempt++ {
@@ -57,16 +57,16 @@ func putOnce(ctx context.Context, w *protocol.PutSubjects, d Destination) (index
 	if err != nil {
 		return 0, err
 	}
-	resolved, err := Resolve(w, stored)
+	resolved, err := resolve(w, stored)
 	if err != nil {
 		return 0, err
 	}
 	return d.Write(ctx, resolved)
 }
 
-// Resolve returns a write without TopicModes that has the effect of w. If w adds topics, that write
+// resolve returns a write without TopicModes that has the effect of w. If w adds topics, that write
 // fails with protocol.ErrCursorMismatch unless the subjects are still as stored has them.
-func Resolve(w *protocol.PutSubjects, stored Stored) (*protocol.PutSubjects, error) {
+func resolve(w *protocol.PutSubjects, stored Stored) (*protocol.PutSubjects, error) {
 	resolved := *w
 	resolved.Subjects = slices.Clone(w.Subjects)
 	histories := make(map[string]*History, len(w.Subjects))
