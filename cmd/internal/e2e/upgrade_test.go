@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -178,6 +179,7 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 		c.Within(n.Name+" is ready", n.Ready)
 		c.Within("writes go on", func() bool { return acknowledged.Load() > before+5 })
 		checkOldClients()
+		checkRulesForWrites(t, sdk)
 	}
 	for _, n := range c.Nodes {
 		if n != last {
@@ -185,12 +187,6 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 		}
 	}
 	upgrade(last)
-	c.Within("the level of this release is enabled", func() bool {
-		rows := []protocol.Report{{Subject: "twice", Values: []float64{1}}, {Subject: "twice", Values: []float64{2}}}
-		_, err := sdk.Put(t.Context(), &protocol.Put{Reports: rows})
-		return errors.Is(err, protocol.ErrBadRequest)
-	})
-	checkOldClients()
 	stopOldClients()
 	stop()
 	writer.Wait()
@@ -206,8 +202,18 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 	sameRows(t, c)
 }
 
-// A master of this version cannot enable its level while a member is old. Nodes of the previous
-// release apply its entries, and as master pass them on.
+// checkRulesForWrites checks that the master follows the rules of the base level, which no step of
+// an upgrade may suspend.
+func checkRulesForWrites(t *testing.T, sdk *client.Client) {
+	t.Helper()
+	rows := []protocol.Report{{Subject: "twice", Values: []float64{1}}, {Subject: "twice", Values: []float64{2}}}
+	if _, err := sdk.Put(t.Context(), &protocol.Put{Reports: rows}); !errors.Is(err, protocol.ErrBadRequest) {
+		t.Errorf("a write of two different rows for one report: %v", err)
+	}
+}
+
+// A master of this version takes every write of the base level while an old member is down. Nodes of
+// the previous release apply its entries, and as master pass them on.
 func TestMastersOfBothVersionsTakeTurns(t *testing.T) {
 	if *oldProgram == "" {
 		t.Skip("needs the program of an older version; run make upgrade")
@@ -228,6 +234,7 @@ func TestMastersOfBothVersionsTakeTurns(t *testing.T) {
 	preferred.Start()
 	c.Within("the upgraded node leads", func() bool { return preferred.Ready() && c.Master() == preferred })
 	id := importRows(t, undoFirst, "-addr", preferred.Native)
+	must(t, "catalog", "set", "-addr", preferred.Native, "-table", "finance", "-overdue", "2y")
 
 	preferred.Stop()
 	absent.Start()
@@ -254,7 +261,7 @@ func TestSnapshotsPassBetweenVersions(t *testing.T) {
 			c := clustertest.New(t, clustertest.Options{Nodes: 2, Expect: 1,
 				Args: []string{"-set", "cluster.snapshot_entries=10", "-set", fmt.Sprint("cluster.trailing_entries=", trailing)}})
 			c.Nodes[old].Program = *oldProgram
-			if old == 1 { // otherwise a new cluster would not admit the previous release
+			if old == 1 { // A new cluster with a new write level would not admit the previous release.
 				c.Nodes[0].Args = append(c.Nodes[0].Args, "-set", "cluster.hold_release="+string(upgradehold.Previous))
 			}
 			master, joiner := c.Nodes[0], c.Nodes[1]

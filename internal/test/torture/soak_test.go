@@ -15,7 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 )
 
-var soakFor = flag.Duration("soak", 12*time.Second, "for how long TestSoak loads a cluster; .ci/run: a minute")
+var soakFor = flag.Duration("soak", 12*time.Second, "for how long TestSoak loads a cluster; make soak sets it")
 
 const (
 	// soakSlices is how many lines the table of a short run has at least.

@@ -28,6 +28,8 @@ const (
 	soakPause    = 40 * time.Millisecond
 	// soakPassing is how many subjects exist at a time that appear and are deleted.
 	soakPassing = 50
+	// soakCorrectedAfter is the time in seconds from a report's date to the declaration of its correction.
+	soakCorrectedAfter = 150 * daySeconds
 )
 
 // soak is the load of TestSoak.
@@ -213,11 +215,14 @@ func (s *soak) readJSON(ctx context.Context, n int) error {
 	return err
 }
 
-// write changes reports of subjects that stay.
+// write changes reports of subjects that stay. Their reports have declare dates, so a correction
+// needs one too. It is the same in every write, so that versions do not pile up.
 func (s *soak) write(ctx context.Context, sdk *client.Client, i int) error {
 	put := &protocol.Put{IDs: []string{"1001"}}
+	day := days[i%len(days)]
+	declared := protocol.At(day + soakCorrectedAfter)
 	for j := range 5 {
-		put.Reports = append(put.Reports, protocol.Report{Subject: key(i*5 + j), ReportDate: days[i%len(days)], Values: []float64{float64(i)}})
+		put.Reports = append(put.Reports, protocol.Report{Subject: key(i*5 + j), ReportDate: day, DeclareDate: declared, Values: []float64{float64(i)}})
 	}
 	_, err := sdk.Put(ctx, put)
 	s.writes.Add(1)

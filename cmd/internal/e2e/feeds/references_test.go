@@ -153,7 +153,7 @@ func checkReferences(w *world) {
 	check()
 }
 
-// Release 0.3.0 stores IDs as they are printed, and the rows of another spelling under FEED~ID.
+// The upgraded feeder continues from the IDs and claims that the previous release has stored.
 func checkStoredIDs(w *world) {
 	config, cases, check := w.idFeeds()
 	w.program, config = *oldProgram, w.file(config)
@@ -165,9 +165,7 @@ func checkStoredIDs(w *world) {
 	w.db.Exec("UPDATE s0 SET subject = 'z' WHERE subject = 'a'")
 	f := w.launch("-config", config).says("from=a to=z")
 	check()
-	// Each feed of subjects copies once if the old release has stored no claims.
-	respelled, claimed := strings.Count(f.log(), "another spelling"), strings.Count(f.log(), "which attributes it has given")
-	if n := strings.Count(f.log(), "renamed a subject"); n != 1 || f.copies() != respelled+claimed || respelled > 4 || claimed > cases {
+	if n := strings.Count(f.log(), "renamed a subject"); n != 1 || f.copies() != 0 {
 		w.Errorf("%d renames and %d copies", n, f.copies())
 	}
 }
