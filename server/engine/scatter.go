@@ -23,7 +23,7 @@ import (
 // share, it starts again as a job, which this engine coordinates. The other shards run the same job
 // on the root of the same index, each for its own subjects (DESIGN.md).
 //
-// With request.go and shardcalls.go, the files scatter*.go are the engine's boundary to other
+// With request.go and shards.go, the files scatter*.go are the engine's boundary to other
 // nodes. No other file may name a job or the exchange.
 
 // job is one engine's part of a request that runs on several shards.

@@ -11,7 +11,8 @@ import (
 // boundaryFiles are the only files of the engine whose code may wait for other shards during a
 // read.
 var boundaryFiles = []string{
-	"server/engine/request.go", "server/engine/scatter*.go", "server/engine/shardcalls.go",
+	"server/engine/request.go", "server/engine/scatter*.go", "server/engine/shards.go",
+	"server/engine/splitquery.go", "server/engine/splitranking.go",
 	"server/engine/internal/screen/plan*.go", "server/engine/internal/exchange/*.go",
 }
 
