@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
@@ -51,31 +50,5 @@ func (e *Engine) checkUndeclared(ctx context.Context, doubts write.Doubts) (err 
 		e.betweenWrites(func() { err = e.writer.CheckUndeclared(doubts.Put) })
 		return err
 	}
-	q := newQuestion(askUndeclared)
-	q.Bytes(encodeWrite(&protocol.Write{Put: doubts.Put}))
-	return e.gather(ctx, e.Applied(), doubts.Shards, q, func(i int, r *partial.Reader) {
-		numbers := make([]uint32, r.Len())
-		for j := range numbers {
-			numbers[j] = uint32(r.Int64())
-		}
-		if !r.Failed() {
-			e.writer.Declared.Learn(doubts.Shards[i], numbers)
-		}
-	})
-}
-
-func (e *Engine) answerUndeclared(r *partial.Reader, answer *partial.Writer) error {
-	w, err := readWrite(r)
-	if err != nil {
-		return err
-	}
-	if w.Put != nil && len(w.Put.Reports) > 0 {
-		e.betweenWrites(func() { err = e.writer.CheckUndeclared(w.Put) })
-	}
-	numbers := e.writer.Declared.Numbers()
-	answer.Int(len(numbers))
-	for _, number := range numbers {
-		answer.Int64(int64(number))
-	}
-	return err
+	return e.shards.surveys.CheckUndeclared(ctx, doubts)
 }

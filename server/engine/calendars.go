@@ -8,7 +8,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/lateness"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 func (e *Engine) newCalendarMonitor() *lateness.Monitor {
@@ -51,14 +50,7 @@ func (e *Engine) judgeCalendars(ctx context.Context) error {
 	if !undecided {
 		return err
 	}
-	q, shards := newQuestion(askFindings), e.otherShards()
-	q.Int64(now)
-	others := make([][]lateness.Finding, len(shards))
-	err = e.gather(ctx, e.Applied(), shards, q, func(i int, r *partial.Reader) {
-		for n := r.Len(); n > 0; n-- {
-			others[i] = append(others[i], lateness.Finding{Table: r.String(), Calendar: r.String(), Changed: r.Int64(), Reported: r.Int64()})
-		}
-	})
+	others, err := e.shards.surveys.OtherFindings(ctx, now)
 	if err != nil {
 		return fmt.Errorf("ask the other shards which data has arrived: %w", err)
 	}
@@ -80,28 +72,6 @@ func (e *Engine) judgeAfterWrite(before *model.Catalog) {
 	if len(e.calendars.Verdicts().Late) > 0 || e.root.Load().Catalog() != before {
 		e.calendars.TryJudge(e.calendarTime())
 	}
-}
-
-func (e *Engine) answerFindings(r *partial.Reader, answer *partial.Writer) error {
-	now := r.Int64()
-	if err := r.Close(); err != nil {
-		return err
-	}
-	if now < protocol.MinTime || now > protocol.MaxTime {
-		return protocol.Errorf(protocol.CodeBadRequest, "the time %d is out of range", now)
-	}
-	found, err := e.calendars.Findings(now)
-	if err != nil {
-		return fmt.Errorf("%w: %w", errDeclined, err)
-	}
-	answer.Int(len(found))
-	for _, f := range found {
-		answer.String(f.Table)
-		answer.String(f.Calendar)
-		answer.Int64(f.Changed)
-		answer.Int64(f.Reported)
-	}
-	return nil
 }
 
 // greatestZoneLead is how many seconds before UTC a day begins in the easternmost zone. A report

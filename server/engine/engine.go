@@ -21,8 +21,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	lru "github.com/hashicorp/golang-lru"
-
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/cursor"
@@ -145,7 +143,6 @@ type Engine struct {
 	pager       *series.Pager
 	seriesReads atomic.Uint64 // from the store, by queries and writes
 	shards      shardLinks
-	censuses    *lru.Cache // See scatter_census.go.
 	searchIndex searchIndex
 	tracker     tracker
 	calendars   *lateness.Monitor
@@ -177,7 +174,6 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	e.tracker.e, e.tracker.changed = e, make(chan struct{}, 1)
 	e.kept.option, e.kept.maxBytes = o.KeepRoots, o.idleBytes()
 	e.cursors.MaxBytes = o.cursorBytes()
-	e.censuses, _ = lru.New(maxCensuses) // It fails only if the size is not positive.
 	if o.Clock != nil {
 		e.clock = o.Clock.Now
 	}
@@ -195,6 +191,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 		Since: o.Since, Sync: !o.NoSync, HistoryBytes: o.HistoryBytes, HeapBytes: o.HeapBytes, DraftBytes: o.draftBytes,
 	})
 	e.calendars = e.newCalendarMonitor()
+	e.connectShards()
 	e.scratch.New = func() any { return &scratch{engine: e, Session: derived.Session{Reader: e.pager.NewReader()}} }
 	if err := e.writer.Load(st); err != nil {
 		return nil, err

@@ -90,7 +90,7 @@ func (e *Engine) hold(ctx context.Context, index uint64) (rt *derived.Root, rele
 	if err := e.WaitApplied(ctx, index); err != nil {
 		return nil, nil, err
 	}
-	if rt, release = e.holdKept(func(k *keptRoots) *keptRoot { return k.byIndex[index] }); rt != nil {
+	if rt, release = e.tryHold(index); rt != nil {
 		return rt, release, nil
 	}
 	if index == e.Applied() {
@@ -100,6 +100,11 @@ func (e *Engine) hold(ctx context.Context, index uint64) (rt *derived.Root, rele
 		release()
 	}
 	return nil, nil, fmt.Errorf("%w: index %d, applied %d", ErrNotKept, index, e.Applied())
+}
+
+// tryHold is hold for a caller that must not wait. It returns a nil root if the root is not kept.
+func (e *Engine) tryHold(index uint64) (rt *derived.Root, release func()) {
+	return e.holdKept(func(k *keptRoots) *keptRoot { return k.byIndex[index] })
 }
 
 // holdNewest is hold for the current root.

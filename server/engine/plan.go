@@ -41,7 +41,7 @@ type plan struct {
 	omitsInherited bool             // see protocol.Period.OmitInherited
 	shares         model.ShareBasis // see adjusted.go
 
-	// Of a job (scatter.go).
+	// Of a job (splitranking.go).
 	dayPages map[int64]rank.Page // in place of Page, in a ranking by day
 }
 

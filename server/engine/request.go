@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/scatter"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 )
 
@@ -38,8 +39,6 @@ type request struct {
 
 	// portfolio is screen.View.Portfolio.
 	portfolio bool
-	// census is set by each job of the request.
-	census census
 
 	delivered screen.Progress
 }
@@ -102,13 +101,13 @@ func (r Reader) run(ctx context.Context, q *request) error {
 	query.Bind(r.e.queries, q.op, q.message)
 	err := r.attempt(ctx, func(rt *derived.Root, sc *scratch) error { return q.execute(rt, sc, nil) })
 	if errors.Is(err, errSplit) {
-		err = r.scatter(ctx, *q)
+		err = r.coordinate(ctx, *q)
 	}
 	return query.Cause(err)
 }
 
 // execute is the handler of each read, on one root. j is nil unless the request runs on all shards.
-func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
+func (r *request) execute(rt *derived.Root, sc *scratch, j *scatter.Job) error {
 	switch e := sc.engine; response := r.response.(type) {
 	case *protocol.Result:
 		response.Reset()
@@ -131,7 +130,7 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		case err != nil:
 			return err
 		case j != nil:
-			return j.listInScope(scope)
+			return r.listOnShards(j, e, scope)
 		}
 		return r.list(e, rt, &scope)
 	case *protocol.Resolution:
@@ -156,10 +155,10 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 }
 
 // query executes a request whose response is a protocol.Result.
-func (r *request) query(rt *derived.Root, sc *scratch, j *job, response *protocol.Result) error {
+func (r *request) query(rt *derived.Root, sc *scratch, j *scatter.Job, response *protocol.Result) error {
 	switch {
 	case j != nil:
-		return j.query()
+		return queryOnShards(j, sc, response)
 	case r.prices != nil:
 		return r.prices.query(rt, sc, r.message.(protocol.Query))
 	case r.prepared != nil:
@@ -169,7 +168,7 @@ func (r *request) query(rt *derived.Root, sc *scratch, j *job, response *protoco
 }
 
 // screening executes a screen, or a request of its kind.
-func (r *request) screening(rt *derived.Root, sc *scratch, j *job, asked protocol.Screening) (err error) {
+func (r *request) screening(rt *derived.Root, sc *scratch, j *scatter.Job, asked protocol.Screening) (err error) {
 	const manyColumns = 1_000 // compiling them takes tens of milliseconds
 	if len(asked.Question().Columns) > manyColumns {
 		if err := sc.query.Lengthy(); err != nil {
@@ -192,9 +191,9 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job, asked protoco
 		return err
 	}
 	if j != nil {
-		p, err = j.beginScreen(p.Session, asked)
-	} else {
-		err = checkLocal(&rt.Root, p.Session, asked)
+		p, err = j.BeginScreen(sc.workspace(), asked, p.Session, sc.beginScreen)
+	} else if scatter.ScreenNeedsShards(&rt.Root, p.Session, asked) {
+		err = errSplit
 	}
 	if err != nil {
 		return err

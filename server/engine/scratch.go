@@ -39,7 +39,7 @@ type scratch struct {
 	adjuster pit.Reader // of the stored values of an adjusted history
 	outset   outset     // of a screening with notices, or of a coordinator; else zero
 
-	// Of a job (scatter.go).
+	// Of a job (shardjobs.go).
 	share    *screen.Share
 	now      int64   // the coordinator's time
 	zoneDays []int64 // its day in each market zone

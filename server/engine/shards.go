@@ -3,13 +3,17 @@ package engine
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/scatter"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/survey"
 )
+
+// This file connects an engine to the packages that coordinate shards: scatter for reads, and
+// survey for writes and calendars.
 
 // Shards reaches the nodes that hold the other shares of split tables. Its methods must be safe for
 // concurrent use.
@@ -30,114 +34,75 @@ type ShardStarter interface {
 
 var _ exchange.Starter = ShardStarter(nil)
 
-// shardLinks connects an engine to the other shards.
+// shardLinks is an engine's side of the cluster.
 type shardLinks struct {
-	peers    Shards // nil = there are none
-	sessions exchange.Sessions
+	links   exchange.Links
+	jobs    *scatter.Node
+	surveys *survey.Surveyor
+}
+
+// connectShards sets up e.shards. The scheduler, the writer and the calendars must exist.
+func (e *Engine) connectShards() {
+	e.shards.jobs = scatter.NewNode(scatter.Host{
+		Now:        e.now,
+		Current:    e.current,
+		HoldNewest: e.holdNewest,
+		Hold:       e.hold,
+		TryHold:    e.tryHold,
+		Execute:    e.followJob,
+		Queries:    e.queries,
+	}, &e.shards.links)
+	e.shards.surveys = survey.New(survey.Host{
+		Root:          func() *model.Root { return &e.root.Load().Root },
+		WaitApplied:   e.WaitApplied,
+		Writer:        e.writer,
+		BetweenWrites: e.betweenWrites,
+		Examine:       e.examine,
+		Preview:       e.previewShare,
+		Imports:       e.Imports,
+		Calendars:     e.calendars,
+	}, &e.shards.links)
 }
 
 // SetShards connects the engine to the other shards. It must precede the first query. Without it,
 // an engine that has only a share of a table rejects what needs the rest as unavailable.
-func (e *Engine) SetShards(s Shards) { e.shards.peers = s }
+func (e *Engine) SetShards(s Shards) { e.shards.links.Peers = s }
 
 // ServeShard executes this engine's part of a query that another node coordinates.
 func (e *Engine) ServeShard(ctx context.Context, q *protocol.ShardCall, r *protocol.ShardReply) error {
-	return e.shards.sessions.Serve(ctx, q, r, e.takePart)
+	return e.shards.links.Sessions.Serve(ctx, q, r, e.takePart)
 }
 
-// CloseShards ends those parts, and declines further ones. It must precede closing the store.
-func (e *Engine) CloseShards() { e.shards.sessions.Close() }
-
-// taskKind says what a coordinator asks of a shard.
-type taskKind int
-
-const (
-	taskSurvey taskKind = iota
-	taskRead
-)
-
-// version returns the one that this program speaks. Other releases have further kinds of read.
-func (t taskKind) version() exchange.Version {
-	if t == taskSurvey {
-		return exchange.Surveys
-	}
-	return exchange.Reads
+// TryShard is ServeShard for an event loop. It never waits. If it returns false, the call has had
+// no effect, and ServeShard must execute it.
+func (e *Engine) TryShard(q *protocol.ShardCall, r *protocol.ShardReply) bool {
+	return exchange.Try(context.Background(), q, r, e.shards.jobs.TryFollow)
 }
 
-// taskHeader begins each request to a shard.
-type taskHeader struct {
-	kind  taskKind
-	index uint64 // of the log
+// CloseShards ends the parts that ServeShard has begun, and declines further parts. It must precede
+// closing the store.
+func (e *Engine) CloseShards() { e.shards.links.Sessions.Close() }
 
-	// Of a read: two roots of one index have the same attributes if their next change is the same.
-	nextChange int64
-	now        int64 // the coordinator's time
-	// zoneDays is its day in each market zone of the catalog. They follow the body, and there are
-	// none until all nodes have the write level of market zones.
-	zoneDays []int64
-}
-
-// open starts a task on other shards.
-func (e *Engine) open(ctx context.Context, h taskHeader, shards []int, body []byte) *exchange.Exchange {
-	return e.shards.sessions.Open(ctx, e.shards.peers, shards, func(shard int) []byte {
-		const headerBytes = 48
-		w := make(partial.Writer, 0, headerBytes+len(body))
-		w.Int(int(h.kind.version()))
-		w.Int(shard)
-		w.Int(int(h.kind))
-		w.Uint64(h.index)
-		w.Int64(h.nextChange)
-		w.Int64(h.now)
-		w.Bytes(body)
-		for _, day := range h.zoneDays {
-			w.Int64(day)
-		}
-		return w
-	})
-}
-
-// errDeclined marks an error of this node alone, so that the caller tries another one.
-var errDeclined = exchange.ErrDeclined
-
-// catchUpWait is how long a shard waits for the index that a coordinator names.
-const catchUpWait = 2 * time.Second
-
-// decodeTask reads what open has written.
-func decodeTask(request []byte) (shard int, h taskHeader, body []byte, err error) {
-	r := partial.NewReader(request)
-	version, shard, kind := exchange.Version(r.Int()), r.Int(), taskKind(r.Int()) // the same in all versions
-	if version != kind.version() {
-		return 0, h, nil, kind.version().Decline(version)
-	}
-	h = taskHeader{kind: kind, index: r.Uint64(), nextChange: r.Int64(), now: r.Int64()}
-	body = r.Bytes()
-	for r.More() && len(h.zoneDays) < protocol.MaxTables {
-		h.zoneDays = append(h.zoneDays, r.Int64())
-	}
-	return shard, h, body, r.Close()
-}
-
-// takePart runs this engine's part of a task.
+// takePart runs this engine's part of a task. If it declines, the coordinator tries another node.
 func (e *Engine) takePart(ctx context.Context, x *exchange.Exchange, request []byte) error {
-	shard, h, body, err := decodeTask(request)
+	shard, task, body, err := exchange.DecodeTask(request)
 	if err != nil {
 		return err
 	}
-	if err := e.catchUp(ctx, h.index); err != nil {
-		return fmt.Errorf("%w: %w", errDeclined, err)
+	if err := e.catchUp(ctx, task.Index); err != nil {
+		return fmt.Errorf("%w: %w", exchange.ErrDeclined, err)
 	}
-	if own, _ := e.shard(); own != shard {
-		return fmt.Errorf("%w: it holds shard %d", errDeclined, own)
+	if own, _ := e.root.Load().Shard(); own != shard {
+		return fmt.Errorf("%w: it holds shard %d", exchange.ErrDeclined, own)
 	}
-	if h.kind != taskSurvey {
-		return e.follow(ctx, x, h, body)
+	if task.Kind == exchange.SurveyTask {
+		return e.shards.surveys.Follow(x, body)
 	}
-	answer, err := e.answerSurvey(ctx, body)
-	if err == nil {
-		_, err = x.Gather("survey", answer)
-	}
-	return err
+	return e.shards.jobs.Follow(ctx, x, task, body)
 }
+
+// catchUpWait is how long a shard waits for the index that a coordinator names.
+const catchUpWait = 2 * time.Second
 
 func (e *Engine) catchUp(ctx context.Context, index uint64) error {
 	if e.Applied() >= index {
@@ -148,39 +113,10 @@ func (e *Engine) catchUp(ctx context.Context, index uint64) error {
 	return e.WaitApplied(ctx, index)
 }
 
-// askShards sends a question to one node of each shard, which answers once it has applied an index.
-// nil means all shards. The answers are in the order of the shards.
-func (e *Engine) askShards(ctx context.Context, index uint64, shards []int, question []byte) (answers [][]byte, err error) {
-	own, count := e.shard()
-	if shards == nil {
-		shards = allShards(count)
-	}
-	others := slices.DeleteFunc(slices.Clone(shards), func(shard int) bool { return shard == own })
-	x := e.open(ctx, taskHeader{kind: taskSurvey, index: index}, others, question)
-	defer x.Close()
-	var answer []byte
-	at := slices.Index(shards, own)
-	if at >= 0 {
-		if err := e.WaitApplied(ctx, index); err != nil {
-			return nil, err
-		}
-		if answer, err = e.answerSurvey(ctx, question); err != nil {
-			return nil, err
-		}
-	}
-	if answers, err = x.Gather("survey", nil); err != nil {
-		return nil, err
-	}
-	if answers = answers[1:]; at >= 0 {
-		answers = slices.Insert(answers, at, answer)
-	}
-	return answers, nil
-}
-
-func allShards(count int) []int {
-	shards := make([]int, count)
-	for i := range shards {
-		shards[i] = i
-	}
-	return shards
+// Partial reports whether the engine has only a share of a table, whose queries therefore wait for
+// other nodes.
+func (e *Engine) Partial(table string) bool {
+	rt := e.root.Load()
+	slot, ok := rt.Catalog().Find(table)
+	return ok && rt.Partial(slot)
 }

@@ -39,18 +39,14 @@ func (e *Engine) UsedChunks(slot int) (chunks, series int) {
 // ExchangeVersion is the version of the reads between shards.
 const ExchangeVersion = int(exchange.Reads)
 
-// FixSurveyID gives all surveys one ID until restore is called. The test must not be parallel.
-func FixSurveyID() (restore func()) {
-	before := newSurveyID
-	newSurveyID = func() uint64 { return 7 }
-	return func() { newSurveyID = before }
-}
+// FixSurveyID gives all surveys of the engine one ID.
+func (e *Engine) FixSurveyID() { e.shards.surveys.NewID = func() uint64 { return 7 } }
 
 // RunPart runs this engine's part of a task on all that a coordinator sends, without recovering
 // from panics or waiting for another index.
 func (e *Engine) RunPart(ctx context.Context, stream []byte) {
 	exchange.Try(ctx, &protocol.ShardCall{Data: stream}, new(protocol.ShardReply), func(ctx context.Context, x *exchange.Exchange, request []byte) error {
-		if _, h, _, err := decodeTask(request); err != nil || h.index != e.Applied() {
+		if _, task, _, err := exchange.DecodeTask(request); err != nil || task.Index != e.Applied() {
 			return err
 		}
 		return e.takePart(ctx, x, request)

@@ -8,267 +8,185 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/scatter"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 )
 
-// queryPart is one engine's part of a query.
-type queryPart struct {
-	*job
+// splitQuery is the plan of a query on several shards, as screen.Plan is that of a screen. It runs
+// the ordinary plan for this shard's subjects, and leaves the stages between those steps to its
+// job. Every shard runs the same methods, and must pass through the same stages.
+type splitQuery struct {
 	plan
+	job    *scatter.Job
+	sc     *scratch
 	query  protocol.Query
+	change *protocol.Change
+	// result is filled in only on the coordinator.
 	result *protocol.Result
 }
 
-// query is the plan of a query on several shards.
-func (j *job) query() error {
-	p := queryPart{job: j, query: j.message.(protocol.Query), result: j.response.(*protocol.Result)}
-	if err := p.resolve(); err != nil {
-		return err
-	}
-	reads, err := p.reads(p.query, j.sc)
+// queryOnShards runs this engine's part of a job whose request is a query.
+func queryOnShards(j *scatter.Job, sc *scratch, result *protocol.Result) error {
+	q := splitQuery{job: j, sc: sc, query: j.Request.Message.(protocol.Query), change: &j.Request.Change, result: result}
+	err := j.BeginQuery(sc.workspace(), &q)
 	if err != nil {
 		return err
 	}
-	var key string
-	// A notice of overdue reports also depends on whether the table holds events.
-	if j.x == nil && (reads.NeedsCensus() || protocol.WantsNotices(p.query)) {
-		key = j.planCensus(&reads, nil)
-	}
-	if err := j.takeCensus(key, nil, nil); err != nil {
-		return err
-	}
-	if j.root != p.Root { // The formulas are those of another edition of the catalog.
-		if err = p.resolve(); err == nil {
-			reads, err = p.reads(p.query, j.sc)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	subjects := p.Numbers
-	// Notices look at the whole table, and a ranking may need its newest day.
-	if protocol.WantsNotices(p.query) || len(j.census.tables) > 0 {
-		subjects = j.root.AllSubjects()
-	}
-	if err := j.begin(&reads, subjects, func() []uint32 { return p.Numbers }); err != nil {
-		return err
-	}
-	if j.root != p.Root { // borrowed reports widen the dates that count
-		if err := p.resolve(); err != nil {
-			return err
-		}
-	}
-	asked := p.plan // Merging changes the offset of p.
-	switch p.grouping {
+	// Merging changes the offset of the plan, which checkWhole needs as it was asked.
+	asked := q.plan
+	switch q.grouping {
 	case ranked, byDay:
-		err = p.mergeRanking()
+		err = q.mergeRanking()
 	case wholeRows:
-		err = p.mergeSearch()
+		err = q.mergeSearch()
 	default:
-		err = p.mergeSeries()
+		err = q.mergeSeries()
 	}
-	if !j.x.Leads() {
+	if !j.Shards.Leads() {
 		return err
 	}
-	return asked.checkWhole(p.result, err)
+	return asked.checkWhole(result, err)
 }
 
-func (q *queryPart) resolve() error {
-	q.plan = plan{TableRef: derived.TableRef{Root: q.root}}
-	q.result.Reset()
-	if err := q.resolveNames(q.query, q.sc, q.result); err != nil {
+// Resolve implements scatter.Query.
+func (s *splitQuery) Resolve(rt *derived.Root) error {
+	s.plan = plan{TableRef: derived.TableRef{Root: rt}}
+	s.result.Reset()
+	if err := s.resolveNames(s.query, s.sc, s.result); err != nil {
 		return err
 	}
-	q.now = q.header.now
-	q.today = q.root.Catalog().Today(q.Slot, q.header.now, q.header.zoneDays)
-	q.hideNumbers()
-	return q.resolveValues(q.query, &q.change, q.sc)
+	s.now = s.job.Task.Now
+	s.today = rt.Catalog().Today(s.Slot, s.job.Task.Now, s.job.Task.ZoneDays)
+	s.job.Request.HideNumbers()
+	return s.resolveValues(s.query, s.change, s.sc)
 }
+
+// Reads implements scatter.Query.
+func (s *splitQuery) Reads() (model.Reads, error) { return s.reads(s.query, s.sc) }
+
+// Subjects implements scatter.Query.
+func (s *splitQuery) Subjects() []uint32 { return s.Numbers }
 
 // keepOwned narrows the plan to the subjects of this shard, and returns those of all shards.
-func (q *queryPart) keepOwned() []uint32 {
-	all := slices.Clone(q.Root.Matching(&q.Set, q.Numbers, &q.sc.Resolver))
-	if !q.Distinct {
-		all = q.Root.Distinct(&q.sc.Resolver, all)
+func (s *splitQuery) keepOwned() []uint32 {
+	all := slices.Clone(s.Root.Matching(&s.Set, s.Numbers, &s.sc.Resolver))
+	if !s.Distinct {
+		all = s.Root.Distinct(&s.sc.Resolver, all)
 	}
-	q.Set, q.Numbers, q.Distinct = model.SubjectSet{}, q.Root.AppendOwned(nil, all), true
+	s.Set, s.Numbers, s.Distinct = model.SubjectSet{}, s.Root.AppendOwned(nil, all), true
 	return all
 }
 
 // formulas runs the stages of the formulas that the query ranks or shows.
-func (q *queryPart) formulas() error {
-	e, reads := &q.sc.formulas.Evaluation, q.formulaReads(q.sc)
-	needsNewestDays := q.grouping == ranked && reads.NeedsNewestDays()
-	if len(q.Root.SplitFormulas(&reads)) == 0 && !needsNewestDays {
+func (s *splitQuery) formulas() error {
+	e, reads := &s.sc.formulas.Evaluation, s.formulaReads(s.sc)
+	needsNewestDays := s.grouping == ranked && reads.NeedsNewestDays()
+	if len(s.Root.SplitFormulas(&reads)) == 0 && !needsNewestDays {
 		return nil
 	}
-	q.setMoment(e, q.sc.engine, momentOf(q.query, &q.change), q.query.Asked().KnownAt)
-	p := screen.Plan{Session: q.sc.beginScreen(q.Root), Shards: q.x}
+	s.setMoment(e, s.sc.engine, momentOf(s.query, s.change), s.query.Asked().KnownAt)
+	p := screen.Plan{Session: s.sc.beginScreen(s.Root), Shards: s.job.Shards}
 	defer p.Session.End()
-	if q.grouping == ranked {
+	if s.grouping == ranked {
 		return p.Formulas(e, &reads)
 	}
-	rows, err := q.rowsByMoment(q.sc)
+	rows, err := s.rowsByMoment(s.sc)
 	if err != nil {
 		return err
 	}
-	return p.FormulasOfRows(q.Slot, rows, &reads)
+	return p.FormulasOfRows(s.Slot, rows, &reads)
 }
 
-// rowsOf runs a copy of the plan, whose subjects are of this shard, as a single node would.
-func (q *queryPart) rowsOf(p plan) (*protocol.Result, error) {
+// rowsOf runs a copy of the plan for the subjects of this shard, as a single node would.
+func (s *splitQuery) rowsOf(p plan) (*protocol.Result, error) {
 	r := &protocol.Result{With: protocol.WithReports}
-	if p.more = false; p.Empty || len(p.Numbers) == 0 {
-		q.sc.dayRefs = q.sc.dayRefs[:0]
+	if p.Empty || len(p.Numbers) == 0 {
+		s.sc.dayRefs = s.sc.dayRefs[:0]
 		return r, nil
 	}
-	err := p.answerMatches(q.query, &q.change, q.sc, r)
-	return r, cmp.Or(q.sc.Reader.Err(), err)
+	// Only the coordinator knows if rows follow the page.
+	p.more = false
+	err := p.answerMatches(s.query, s.change, s.sc, r)
+	return r, cmp.Or(s.sc.Reader.Err(), err)
 }
 
-// gatherRows returns, on the coordinator, the results of all shards.
-func (q *queryPart) gatherRows(own *protocol.Result, columns int) ([]*protocol.Result, error) {
-	var encoded []byte
-	if !q.x.Leads() {
-		encoded = own.AppendTo(nil)
+// fill fills in the coordinator's result from the arranged rows of all shards.
+func (s *splitQuery) fill(rows *scatter.Rows) {
+	if s.grouping != ranked {
+		s.result.With |= protocol.WithReports
 	}
-	parts, err := q.x.Gather("rows", encoded)
-	if parts == nil {
-		return nil, err
-	}
-	results := []*protocol.Result{own}
-	for _, part := range parts[1:] {
-		r := new(protocol.Result)
-		if r.Decode(part) != nil || len(r.Values) != r.Rows()*columns || len(r.Heads) != r.Rows() {
-			return nil, errDiffers
-		}
-		results = append(results, r)
-	}
-	return results, nil
-}
-
-// partRow is a row of a shard's result.
-type partRow struct {
-	part, row int
-	subject   uint32
-}
-
-// fillRows fills in the result from rows of the shards' results, whose first columns are its own.
-func (q *queryPart) fillRows(rows []partRow, parts []*protocol.Result) {
-	r := q.result
-	if q.grouping != ranked {
-		r.With |= protocol.WithReports
-	}
-	out := grow(r, len(rows)*len(q.plan.columns))
-	for i, at := range rows {
-		r.AppendRow(q.refOf(at.subject))
-		if r.With&protocol.WithReports != 0 {
-			r.Heads = append(r.Heads, parts[at.part].Heads[at.row])
-		}
-		for c := range q.plan.columns {
-			out[c*len(rows)+i] = parts[at.part].Value(at.row, c)
-		}
-	}
+	rows.Fill(s.result, s.refOf)
 }
 
 // mergeSeries answers a query that has a group for each of its subjects.
-func (q *queryPart) mergeSeries() error {
-	if q.grouping == wholeRow && len(q.Numbers) == 0 {
-		return q.answerRow(q.query.(*protocol.Get), q.sc, q.result) // the error of an unknown subject
+func (s *splitQuery) mergeSeries() error {
+	if s.grouping == wholeRow && len(s.Numbers) == 0 {
+		// This returns the error of an unknown subject.
+		return s.answerRow(s.query.(*protocol.Get), s.sc, s.result)
 	}
-	all := q.keepOwned()
-	if err := q.formulas(); err != nil {
+	all := s.keepOwned()
+	if err := s.formulas(); err != nil {
 		return err
 	}
-	return q.mergeGroups(all)
+	return s.mergeGroups(all)
 }
 
 // mergeGroups runs the plan, and arranges the groups of all shards in the order of some subjects.
-func (q *queryPart) mergeGroups(order []uint32) error {
-	own, err := q.rowsOf(q.plan)
+func (s *splitQuery) mergeGroups(order []uint32) error {
+	own, err := s.rowsOf(s.plan)
 	if err != nil {
 		return err
 	}
-	parts, err := q.gatherRows(own, len(q.plan.columns))
-	if parts == nil {
+	rows, err := s.job.GatherRows(own, len(s.columns))
+	if err != nil || !s.job.Shards.Leads() {
 		return err
 	}
-	type place struct{ part, group int }
-	places, total := map[string]place{}, 0
-	for i, part := range parts {
-		for g, end := range part.Groups {
-			if end < 1 || q.grouping != bySubject && g >= len(part.Stamps) {
-				return errDiffers
-			}
-			places[part.Subjects[end-1].Key] = place{i, g}
-		}
-		total += part.Rows()
-	}
-	if err := q.sc.checkSize(total, len(q.plan.columns)); err != nil {
+	if err := s.sc.checkSize(rows.Len(), len(s.columns)); err != nil {
 		return err
 	}
-	r, rows := q.result, make([]partRow, 0, total)
-	for _, n := range order {
-		at, ok := places[q.Root.Key(n)]
-		if !ok {
-			continue
-		}
-		for row, end := parts[at.part].Group(at.group); row < end; row++ {
-			rows = append(rows, partRow{at.part, row, n})
-		}
-		if r.Groups = append(r.Groups, int32(len(rows))); q.grouping != bySubject {
-			r.Stamps = append(r.Stamps, parts[at.part].Stamps[at.group])
-		}
+	stamped := s.grouping != bySubject
+	if err := rows.ArrangeGroups(s.result, order, stamped); err != nil {
+		return err
 	}
-	q.fillRows(rows, parts)
+	s.fill(&rows)
 	return nil
 }
 
 // mergeSearch answers a Search, whose page is of the subjects that have rows, in key order.
-func (q *queryPart) mergeSearch() error {
-	q.keepOwned()
-	page, offered := partial.Page{Cut: q.Page}, q.Numbers[:0]
-	for _, n := range q.Numbers {
-		has, err := q.hasRows(n, q.sc)
-		if err = cmp.Or(q.sc.Reader.Err(), err); err != nil {
+func (s *splitQuery) mergeSearch() error {
+	s.keepOwned()
+	page, offered := partial.Page{Cut: s.Page}, s.Numbers[:0]
+	for _, n := range s.Numbers {
+		has, err := s.hasRows(n, s.sc)
+		if err = cmp.Or(s.sc.Reader.Err(), err); err != nil {
 			return err
 		}
 		if !has {
 			continue
 		}
-		if page.Total++; page.Len()-q.Offset < q.Limit {
-			page.Add(q.Root.Key(n), "")
+		page.Total++
+		if page.Len()-s.Offset < s.Limit {
+			page.Add(s.Root.Key(n), "")
 			offered = append(offered, n)
 		}
 	}
-	if err := q.x.MergePage(&page); err != nil {
+	if err := s.job.Shards.MergePage(&page); err != nil {
 		return err
 	}
-	chosen, err := q.x.OnPage(&page)
+	chosen, err := s.job.Shards.OnPage(&page)
 	if err != nil {
 		return err
 	}
-	q.Numbers, q.Offset, q.result.Total = nil, 0, page.Total
+	s.result.Total = page.Total
+	s.Numbers, s.Offset = nil, 0
 	for _, i := range chosen {
-		q.Numbers = append(q.Numbers, offered[i])
+		s.Numbers = append(s.Numbers, offered[i])
 	}
-	order, err := q.subjectsOf(&page)
+	order, err := scatter.SubjectsOf(&s.Root.Root, &page)
 	if err != nil {
 		return err
 	}
-	return q.mergeGroups(order)
-}
-
-// subjectsOf returns those of a merged page.
-func (q *queryPart) subjectsOf(page *partial.Page) ([]uint32, error) {
-	numbers := make([]uint32, len(page.Rows))
-	for i := range numbers {
-		var ok bool
-		if numbers[i], ok = q.Root.Find(string(page.Rows[i].Subject)); !ok {
-			return nil, errDiffers
-		}
-	}
-	return numbers, nil
+	return s.mergeGroups(order)
 }
 
 // hasRows reports whether a subject has a report within the dates of a Search.

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"bytes"
 	"math"
 	"slices"
 	"strconv"
@@ -21,88 +20,115 @@ import (
 //  3. Each shard sends that page with all columns; for a short first page, all that it has offered.
 //
 // A ranking by day takes these steps for all days at once.
-func (q *queryPart) mergeRanking() error {
-	notices := protocol.WantsNotices(q.query)
+func (s *splitQuery) mergeRanking() error {
+	notices := protocol.WantsNotices(s.query)
 	var audited screen.Ranking
 	if notices {
-		audited = q.describe(q.query, &q.change, q.sc)
-		audited.Subjects.Numbers = q.Root.AppendOwned(nil, audited.Subjects.Numbers)
+		audited = s.describe(s.query, s.change, s.sc)
+		audited.Subjects.Numbers = s.Root.AppendOwned(nil, audited.Subjects.Numbers)
 	}
-	if protocol.Condition(q.query) != "" {
-		if err := q.satisfy(q.query, &q.change, q.sc, q.x); err != nil {
+	if protocol.Condition(s.query) != "" {
+		if err := s.satisfy(s.query, s.change, s.sc, s.job.Shards); err != nil {
 			return err
 		}
-	} else if !q.Root.Partial(q.Slot) { // otherwise picking leaves out the other subjects, and a topic keeps its index
-		q.keepOwned()
+	} else if !s.Root.Partial(s.Slot) {
+		// In a split table, picking leaves out the subjects of other shards. The plan then keeps
+		// its topic, and with it the sorted index.
+		s.keepOwned()
 	}
-	if err := q.formulas(); err != nil {
+	if err := s.formulas(); err != nil {
 		return err
 	}
-	columns := len(q.columns)
-	short := !notices && q.grouping == ranked && q.Offset <= partial.MaxShortPage-q.Limit && validate.Size(partial.MaxShortPage+1, columns+1, q.sc.engine.maxValues) == nil
-	own, page, err := q.offer(short)
-	if err == nil {
-		err = q.x.MergePage(page)
-	}
-	if err == nil {
-		err = q.sc.checkSize(len(page.Rows), columns)
-	}
-	if err == nil && !short {
-		own, err = q.rowsOnPage(own, page)
-	}
-	if err != nil {
-		return err
-	}
-	parts, err := q.gatherRows(own, columns)
-	if parts != nil {
-		err = q.fillPage(page, parts)
-	}
+	own, err := s.mergePage(!notices && s.isShortPage())
 	if err == nil && notices {
-		q.result.Notices, err = q.notices(&audited, own.Subjects, q.sc, q.x)
+		s.result.Notices, err = s.notices(&audited, own.Subjects, s.sc, s.job.Shards)
 	}
 	return err
 }
 
+// isShortPage reports whether each shard may send all its candidates with their columns.
+func (s *splitQuery) isShortPage() bool {
+	return s.grouping == ranked && s.Offset <= partial.MaxShortPage-s.Limit &&
+		validate.Size(partial.MaxShortPage+1, len(s.columns)+1, s.sc.engine.maxValues) == nil
+}
+
+// mergePage takes the steps of mergeRanking, and returns the rows that this shard has sent.
+func (s *splitQuery) mergePage(short bool) (*protocol.Result, error) {
+	own, page, err := s.offer(short)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.job.Shards.MergePage(page); err != nil {
+		return nil, err
+	}
+	if err := s.sc.checkSize(len(page.Rows), len(s.columns)); err != nil {
+		return nil, err
+	}
+	if !short {
+		if own, err = s.rowsOnPage(own, page); err != nil {
+			return nil, err
+		}
+	}
+	rows, err := s.job.GatherRows(own, len(s.columns))
+	if err != nil || !s.job.Shards.Leads() {
+		return own, err
+	}
+	if err := rows.ArrangePage(s.result, page, s.grouping == byDay); err != nil {
+		return nil, err
+	}
+	s.follow(page.Largest, s.result)
+	s.fill(&rows)
+	return own, nil
+}
+
 // offer returns this shard's candidates, as rows with or without their columns, and as a page.
-func (q *queryPart) offer(withColumns bool) (*protocol.Result, *partial.Page, error) {
-	first, page := q.plan, &partial.Page{Cut: q.Page}
-	first.Offset, first.Limit, first.columns = 0, min(q.Offset, int(q.Root.SubjectLimit()))+q.Limit+1, nil
+func (s *splitQuery) offer(withColumns bool) (*protocol.Result, *partial.Page, error) {
+	first := s.plan
+	first.Offset = 0
+	first.Limit = min(s.Offset, int(s.Root.SubjectLimit())) + s.Limit + 1
+	first.columns = nil
 	if withColumns {
-		first.columns = slices.Clone(q.columns)
+		first.columns = slices.Clone(s.columns)
 	}
+	// The ranked field follows the columns until its values have become sort keys.
 	field := len(first.columns)
-	if q.Column >= 0 {
-		first.columns = append(first.columns, q.Column)
+	if s.Column >= 0 {
+		first.columns = append(first.columns, s.Column)
 	}
-	q.sc.keysOnly = !withColumns
-	own, err := q.rowsOf(first)
-	if q.sc.keysOnly = false; err != nil {
+	s.sc.keysOnly = !withColumns
+	own, err := s.rowsOf(first)
+	s.sc.keysOnly = false
+	if err != nil {
 		return nil, nil, err
 	}
-	if page.Grow(own.Rows()); q.grouping == byDay {
-		page.Cut, page.PerGroup = rank.Page{Limit: math.MaxInt}, q.Page
+	page := &partial.Page{Cut: s.Page}
+	if s.grouping == byDay {
+		page.Cut, page.PerGroup = rank.Page{Limit: math.MaxInt}, s.Page
 	}
-	for row, s := range own.Subjects {
+	page.Grow(own.Rows())
+	for row, subject := range own.Subjects {
 		head, group := &own.Heads[row], ""
-		if day := q.dayOf(head); q.grouping == byDay {
+		if s.grouping == byDay {
+			day := s.dayOf(head)
 			page.Key(rank.Descending.OfInt(day))
 			group = strconv.FormatInt(day, 10)
 		}
 		switch {
-		case q.Column >= 0:
-			page.Key(q.Direction.OfValue(own.Value(row, field)))
-		case q.byText():
-			page.TextKey(q.textOf(head, s.Key), q.Direction)
+		case s.Column >= 0:
+			page.Key(s.Direction.OfValue(own.Value(row, field)))
+		case s.byText():
+			page.TextKey(s.textOf(head, subject.Key), s.Direction)
 		default:
-			page.Key(q.keyOf(head))
+			page.Key(s.keyOf(head))
 		}
-		page.Add(s.Key, group)
+		page.Add(subject.Key, group)
 	}
 	own.Values = own.Values[:field*own.Rows()]
 	return own, page, nil
 }
 
-// dayOf returns the day in whose ranking a row is; 0 unless the ranking is by day.
+// dayOf returns the first second of the day in whose ranking a row is. It returns 0 unless the
+// ranking is by day.
 func (p *plan) dayOf(h *protocol.Head) int64 {
 	if p.grouping != byDay {
 		return 0
@@ -111,46 +137,27 @@ func (p *plan) dayOf(h *protocol.Head) int64 {
 }
 
 // rowsOnPage returns those of this shard's candidates that are on the page, with all columns.
-func (q *queryPart) rowsOnPage(offered *protocol.Result, page *partial.Page) (*protocol.Result, error) {
-	chosen, err := q.x.OnPage(page)
+func (s *splitQuery) rowsOnPage(offered *protocol.Result, page *partial.Page) (*protocol.Result, error) {
+	chosen, err := s.job.Shards.OnPage(page)
 	if err != nil {
 		return nil, err
 	}
-	p, first := q.plan, 0 // candidate of the day
+	p := s.plan
 	p.dayPages = map[int64]rank.Page{}
+	firstOfDay := 0
 	for _, i := range chosen {
 		day := p.dayOf(&offered.Heads[i])
-		for p.dayOf(&offered.Heads[first]) != day {
-			first++
+		for p.dayOf(&offered.Heads[firstOfDay]) != day {
+			firstOfDay++
 		}
 		limit := p.dayPages[day].Limit
-		p.dayPages[day] = rank.Page{Offset: i - first - limit, Limit: limit + 1}
+		p.dayPages[day] = rank.Page{Offset: i - firstOfDay - limit, Limit: limit + 1}
 	}
 	if p.grouping == ranked {
 		p.Page = p.dayPages[0]
 		p.Empty = p.Empty || p.Limit == 0
 	}
-	return q.rowsOf(p)
-}
-
-// fillPage fills in the coordinator's result.
-func (q *queryPart) fillPage(page *partial.Page, parts []*protocol.Result) error {
-	subjects, err := q.subjectsOf(page)
-	if err != nil {
-		return err
-	}
-	rows := make([]partRow, len(subjects))
-	for i, r := range page.Rows {
-		if rows[i] = (partRow{r.Part, r.Index, subjects[i]}); r.Index >= parts[r.Part].Rows() {
-			return errDiffers
-		}
-		if q.grouping == byDay && (i+1 == len(rows) || !bytes.Equal(page.Rows[i+1].Group, r.Group)) {
-			q.result.Groups = append(q.result.Groups, int32(i+1))
-		}
-	}
-	q.follow(page.Largest, q.result)
-	q.fillRows(rows, parts)
-	return nil
+	return s.rowsOf(p)
 }
 
 // keyOf is the sort key of a row of a result, by a row field that is no text.

@@ -3,23 +3,9 @@ package engine
 import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 )
 
-// checkLocal returns errSplit if a screen, or a request of its kind, needs other shards. It leaves
-// errors to the run, which meets them before it reads a report.
-func checkLocal(rt *model.Root, s *screen.Session, q protocol.Screening) error {
-	if rt.Share() == nil {
-		return nil
-	}
-	if slot, ok := rt.Catalog().Find(q.Question().Table); ok && rt.Partial(slot) {
-		return errSplit
-	}
-	if reads, err := s.Reads(q); err == nil && rt.AnyPartial(reads.Tables) {
-		return errSplit
-	}
-	return nil
-}
+// This file finds what a query reads, and so whether it needs other shards.
 
 // checkLocal returns errSplit if a resolved query needs other shards.
 func (p *plan) checkLocal(q protocol.Query, sc *scratch) error {
@@ -55,17 +41,9 @@ func (p *plan) reads(q protocol.Query, sc *scratch) (reads model.Reads, err erro
 	return reads, nil
 }
 
-// formulaReads returns what the formulas read that it ranks or shows, and leaves them in
-// sc.formulas.
+// formulaReads returns what the formulas read that a query ranks or shows, and leaves those
+// formulas in sc.formulas.
 func (p *plan) formulaReads(sc *scratch) model.Reads {
 	p.findFormulas(&sc.formulas.Evaluation, p.columns)
 	return p.Root.Catalog().FormulaReads(p.Slot, sc.formulas.Columns)
-}
-
-// Partial reports whether the engine has only a share of a table, whose queries therefore wait for
-// other nodes.
-func (e *Engine) Partial(table string) bool {
-	rt := e.root.Load()
-	slot, ok := rt.Catalog().Find(table)
-	return ok && rt.Partial(slot)
 }

@@ -188,7 +188,6 @@ func transcriptQueries(s *sharded) []namedQuery {
 // Nodes that speak one version must send the same bytes in the same order, or a rolling upgrade
 // fails queries. If the reads differ, raise exchange.Reads. The surveys are those of release 0.2.0.
 func TestMessagesBetweenShardsAreThoseOfTheirVersion(t *testing.T) {
-	defer engine.FixSurveyID()()
 	s, link := transcriptMarket(t)
 	var got strings.Builder
 	note := func(name string, err error) {
@@ -200,6 +199,7 @@ func TestMessagesBetweenShardsAreThoseOfTheirVersion(t *testing.T) {
 		fmt.Fprintf(&got, "# %s\n%s", name, messages)
 	}
 	e := s.shares[0]
+	e.FixSurveyID()
 	for _, q := range transcriptQueries(s) {
 		note(q.name, oracletest.Ask(e, q.query, nil).Err)
 	}

@@ -8,20 +8,25 @@ import (
 	"strconv"
 )
 
-// boundaryFiles are the only files of the engine whose code may wait for other shards during a
-// read.
+// boundaryFiles are the only files of the engine whose code may wait for other shards.
 var boundaryFiles = []string{
-	"server/engine/request.go", "server/engine/scatter*.go", "server/engine/shards.go",
-	"server/engine/splitquery.go", "server/engine/splitranking.go",
-	"server/engine/internal/screen/plan*.go", "server/engine/internal/exchange/*.go",
+	"server/engine/request.go", "server/engine/shards.go", "server/engine/shardjobs.go",
+	"server/engine/splitquery.go", "server/engine/splitranking.go", "server/engine/internal/screen/plan*.go",
+	"server/engine/internal/scatter/*.go", "server/engine/internal/survey/*.go", "server/engine/internal/exchange/*.go",
 }
 
-// boundaryNames are the types and methods that lead to other shards.
-var boundaryNames = []string{"Plan", "job", "queryPart", "scatter", "peers"}
+// boundaryImports are the packages that lead to other shards.
+var boundaryImports = []string{
+	strconv.Quote(Module + "/server/engine/internal/exchange"),
+	strconv.Quote(Module + "/server/engine/internal/scatter"),
+}
+
+// boundaryNames are the types, functions and fields that lead to other shards during a read.
+var boundaryNames = []string{"Plan", "splitQuery", "queryOnShards", "coordinate", "jobs", "Peers"}
 
 // boundary returns the places where other files of the engine could reach the network: imports of
-// the exchange, and uses of what holds one. In a plan's file, it also finds code that local steps
-// could call.
+// the exchange or of jobs, and uses of what holds them. In a plan's file, it also finds code that
+// local steps could call.
 func boundary(s *Source) (faults []Fault) {
 	if s.Test() || !matches("server/engine/...", s.Dir()) {
 		return nil
@@ -34,7 +39,7 @@ func boundary(s *Source) (faults []Fault) {
 		var crosses bool
 		switch n := n.(type) {
 		case *ast.ImportSpec:
-			crosses = !inside && n.Path.Value == strconv.Quote(Module+"/server/engine/internal/exchange")
+			crosses = !inside && slices.Contains(boundaryImports, n.Path.Value)
 		case *ast.Ident:
 			crosses = !inside && slices.Contains(boundaryNames, n.Name)
 		case *ast.FuncDecl:

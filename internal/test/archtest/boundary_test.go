@@ -8,6 +8,7 @@ import (
 
 func TestTheBoundaryOfShardedReads(t *testing.T) {
 	const exchange = `import "` + Module + `/server/engine/internal/exchange"`
+	const scatter = `import "` + Module + `/server/engine/internal/scatter"`
 	for _, test := range []struct {
 		file, code string
 		crosses    bool
@@ -16,8 +17,11 @@ func TestTheBoundaryOfShardedReads(t *testing.T) {
 		{"internal/screen/notices.go", "func f(p Plan) {}", true},
 		{"internal/screen/plan.go", "func (s *Session) total() {}", true},
 		{"internal/screen/plan.go", exchange + "\nfunc (p Plan) f() {}", false},
-		{"formulas.go", "type scratch struct{ j *job }", true},
-		{"scatter_query.go", "func f(j *job) {}", false},
+		{"formulas.go", scatter, true},
+		{"formulas.go", "type scratch struct{ q *splitQuery }", true},
+		{"formulas.go", "func f(e *Engine) { _ = e.shards.jobs }", true},
+		{"splitquery.go", scatter + "\nfunc f(q *splitQuery) {}", false},
+		{"internal/scatter/job.go", exchange, false},
 	} {
 		faults, _ := check(t, map[string]string{"server/engine/" + test.file: "package screen\n" + test.code + "\n"})
 		if strings.Contains(fmt.Sprint(faults), "crosses the boundary") != test.crosses {

@@ -30,6 +30,14 @@ func (g gap) has(number uint32) bool { return number-g.first < g.size }
 // Share returns which part of the split tables the root has; nil = it is a full copy.
 func (r *Root) Share() *protocol.Share { return r.sharding.share }
 
+// Shard returns the root's shard and the number of shards. A full copy is the only shard.
+func (r *Root) Shard() (own, count int) {
+	if s := r.sharding.share; s != nil {
+		return s.Shard, s.Shards
+	}
+	return 0, 1
+}
+
 // Partial reports whether other shards have reports of the table in a slot.
 func (r *Root) Partial(table int) bool {
 	return r.sharding.share != nil && r.catalog.tables[table].Placement == protocol.PlacementSplit

@@ -1,4 +1,4 @@
-package engine
+package scatter
 
 import (
 	"fmt"
@@ -69,30 +69,30 @@ func decodeCensus(in *partial.Reader) (c census) {
 // planCensus lets the coordinator choose the tables of the census, and take their facts from its
 // cache if it can. single is nil unless the job can have fixed newest days. It returns the key
 // under which the facts belong.
-func (j *job) planCensus(reads *model.Reads, single *protocol.Screen) (key string) {
-	rt := &j.root.Root
+func (j *Job) planCensus(reads *model.Reads, single *protocol.Screen) (key string) {
+	c, rt := &j.Request.census, &j.Root.Root
 	slots := rt.PartialSlots(reads.Tables)
 	key = fmt.Sprint(rt.Epoch(), rt.Catalog().Version(), slots, rt.UniverseVersion(slots, math.MaxInt64))
 	if single != nil {
-		key += fmt.Sprintf(" %q %v %v %d %v", single.Table, single.At, single.KnownAt, protocol.DayStart(j.header.now), j.header.zoneDays)
+		key += fmt.Sprintf(" %q %v %v %d %v", single.Table, single.At, single.KnownAt, protocol.DayStart(j.Task.Now), j.Task.ZoneDays)
 	}
-	if cached, ok := j.sc.engine.censuses.Get(key); ok {
+	if cached, ok := j.node.censuses.Get(key); ok {
 		rt.Switches().NoteUse(caches.Censuses)
-		j.census = cached.(census)
+		*c = cached.(census)
 		return key
 	}
-	j.census = census{hasDays: single != nil}
+	*c = census{hasDays: single != nil}
 	for _, slot := range slots {
-		j.census.tables = append(j.census.tables, tableCensus{number: rt.Catalog().Table(slot).Number})
+		c.tables = append(c.tables, tableCensus{number: rt.Catalog().Table(slot).Number})
 	}
 	return key
 }
 
-// takeCensus gives the job the facts of its census, which may replace j.root. Unless the request
-// has brought them, all shards merge them first. s is needed only for the screen single, as is key
-// only on the coordinator.
-func (j *job) takeCensus(key string, s *screen.Session, single *protocol.Screen) error {
-	c, rt := &j.census, &j.root.Root
+// takeCensus gives the job the facts of its census, which may replace j.Root. Unless the request
+// has brought them, all shards merge them first. Only the coordinator needs the key, and the
+// session s is needed only if single is not nil.
+func (j *Job) takeCensus(key string, s *screen.Session, single *protocol.Screen) error {
+	c, rt := &j.Request.census, &j.Root.Root
 	slots := make([]int, len(c.tables))
 	for i, t := range c.tables {
 		var ok bool
@@ -107,8 +107,8 @@ func (j *job) takeCensus(key string, s *screen.Session, single *protocol.Screen)
 		if err := j.mergeCensus(slots, s, single); err != nil {
 			return err
 		}
-		if j.x.Leads() && rt.Switches().On(caches.Censuses) {
-			j.sc.engine.censuses.Add(key, *c)
+		if j.Shards.Leads() && rt.Switches().On(caches.Censuses) {
+			j.node.censuses.Add(key, *c)
 		}
 	}
 	counts, days := map[int]model.Census{}, map[int]int64{}
@@ -116,48 +116,47 @@ func (j *job) takeCensus(key string, s *screen.Session, single *protocol.Screen)
 		counts[slot], days[slot] = c.tables[i].Census, c.tables[i].newestDay
 	}
 	if c.hasDays {
-		j.share.FixNewestDays(days)
+		j.Share.FixNewestDays(days)
 	}
 	if judged := rt.WithCensus(counts); judged != rt {
-		with := *j.root
-		with.Root, j.root = *judged, &with
+		j.replaceData(judged)
 	}
 	return nil
 }
 
 // mergeCensus is the stage at which all shards merge the facts of the tables in some slots.
-func (j *job) mergeCensus(slots []int, s *screen.Session, single *protocol.Screen) (err error) {
-	if j.sc.quick && j.x != nil {
-		return ErrExpensive
+func (j *Job) mergeCensus(slots []int, s *screen.Session, single *protocol.Screen) (err error) {
+	if j.Quick {
+		return screen.ErrExpensive
 	}
-	c := &j.census
+	c := &j.Request.census
 	days := make([]int64, len(slots))
 	if c.hasDays {
 		if days, err = s.LocalNewestDays(single, slots); err != nil {
 			return err
 		}
 	}
-	if j.x == nil {
-		j.x = j.sc.engine.open(j.sc.ctx, j.header, otherOwners(&j.root.Root, j.root.AllSubjects()), j.encode())
+	if j.Shards == nil {
+		j.start(j.Root.AllSubjects())
 	}
 	for i, slot := range slots {
-		c.tables[i].Census, c.tables[i].newestDay = j.root.Table(slot).Census(), days[i]
+		c.tables[i].Census, c.tables[i].newestDay = j.Root.Table(slot).Census(), days[i]
 	}
-	err = j.x.Share("census", c.fold)
+	err = j.Shards.Share("census", c.fold)
 	c.merged = err == nil
 	return err
 }
 
 // singleScreen returns the screen of a request that reads each table at one point in time and with
-// its default report types, or nil.
-func (j *job) singleScreen(asked protocol.Screening) *protocol.Screen {
+// its default report types, or nil. asked is the request's message with its saved screen filled in.
+func (r *Request) singleScreen(asked protocol.Screening) *protocol.Screen {
 	q, ok := asked.(*protocol.Screen)
-	if !ok || len(j.dates()) > 0 || len(q.ReportTypes) > 0 {
+	if !ok || len(r.dates()) > 0 || len(q.ReportTypes) > 0 {
 		return nil
 	}
 	single := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt}
-	if j.screen != nil {
-		executed := override.Screen(*q, j.screenChange)
+	if r.ScreenChange != nil {
+		executed := override.Screen(*q, r.ScreenChange)
 		single.At, single.KnownAt = executed.At, executed.KnownAt
 	}
 	return &single

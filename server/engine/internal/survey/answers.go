@@ -1,16 +1,18 @@
-package engine
+package survey
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
 // question begins what a node asks shards about a write or a calendar. Questions may be added,
 // but none may change (see exchange.Surveys).
+//
+// The comment of each question lists its fields and, after the arrow, its answer.
 type question int
 
 const (
@@ -46,33 +48,33 @@ func readWrite(r *partial.Reader) (*protocol.Write, error) {
 	return entry.Writes[0], nil
 }
 
-// answerSurvey answers a question of askShards.
-func (e *Engine) answerSurvey(_ context.Context, q []byte) (_ []byte, err error) {
+// answer answers a question from this node's share.
+func (s *Surveyor) answer(q []byte) (_ []byte, err error) {
 	var answer partial.Writer
 	switch r := partial.NewReader(q); question(r.Count(int(questions))) {
 	case askRoom:
-		err = e.answerRoom(r, &answer)
+		err = s.answerRoom(r, &answer)
 	case askInspect:
-		err = e.answerInspect(r, &answer)
+		err = s.answerInspect(r, &answer)
 	case askCounts:
-		err = e.answerCounts(r, &answer)
+		err = s.answerCounts(r, &answer)
 	case askPreview:
-		err = e.answerPreview(r, &answer)
+		err = s.answerPreview(r, &answer)
 	case askFindings:
-		err = e.answerFindings(r, &answer)
+		err = s.answerFindings(r, &answer)
 	case askUndeclared:
-		err = e.answerUndeclared(r, &answer)
+		err = s.answerUndeclared(r, &answer)
 	case askOverwriters:
-		err = e.answerOverwriters(r, &answer)
+		err = s.answerOverwriters(r, &answer)
 	default:
-		answer.Bytes(e.Imports().AppendTo(nil))
+		answer.Bytes(s.host.Imports().AppendTo(nil))
 		err = r.Close()
 	}
 	return answer, err
 }
 
-func (e *Engine) answerRoom(r *partial.Reader, answer *partial.Writer) error {
-	rt, table := &e.root.Load().Root, r.String()
+func (s *Surveyor) answerRoom(r *partial.Reader, answer *partial.Writer) error {
+	rt, table := s.host.Root(), r.String()
 	slot, err := rt.Catalog().Slot(table)
 	for n := r.Len(); err == nil && n > 0; n-- {
 		err = write.CheckRoom(rt, slot, r.String(), r.Int())
@@ -80,34 +82,33 @@ func (e *Engine) answerRoom(r *partial.Reader, answer *partial.Writer) error {
 	if err != nil {
 		return err
 	}
-	answer.Int64(e.writer.Headroom.Longest())
+	answer.Int64(s.host.Writer.Headroom.Longest())
 	return r.Close()
 }
 
-func (e *Engine) answerInspect(r *partial.Reader, answer *partial.Writer) error {
+func (s *Surveyor) answerInspect(r *partial.Reader, answer *partial.Writer) error {
 	oldest := r.Bool()
 	w, err := readWrite(r)
 	if err != nil {
 		return err
 	}
-	e.examine(w)
-	e.applying.Lock()
-	defer e.done()
-	s, err := e.writer.Inspect(w, oldest)
-	answer.Bytes(s.Encode())
+	s.host.Examine(w)
+	var found write.Survey
+	s.host.BetweenWrites(func() { found, err = s.host.Writer.Inspect(w, oldest) })
+	answer.Bytes(found.Encode())
 	return err
 }
 
-func (e *Engine) answerOverwriters(r *partial.Reader, answer *partial.Writer) error {
+func (s *Surveyor) answerOverwriters(r *partial.Reader, answer *partial.Writer) error {
 	w, err := readWrite(r)
 	if err != nil {
 		return err
 	}
 	var ids []protocol.ImportID
 	if w.Remove != nil {
-		e.betweenWrites(func() {
-			if err = e.writer.CheckNoKeyTaken(w.Remove); err == nil {
-				ids, err = e.writer.Overwriters(w.Remove)
+		s.host.BetweenWrites(func() {
+			if err = s.host.Writer.CheckNoKeyTaken(w.Remove); err == nil {
+				ids, err = s.host.Writer.Overwriters(w.Remove)
 			}
 		})
 	}
@@ -118,35 +119,41 @@ func (e *Engine) answerOverwriters(r *partial.Reader, answer *partial.Writer) er
 	return err
 }
 
-func (e *Engine) answerCounts(r *partial.Reader, answer *partial.Writer) error {
-	c, ok := e.writer.Counted(r.Uint64(), r.Uint64())
+func (s *Surveyor) answerCounts(r *partial.Reader, answer *partial.Writer) error {
+	c, ok := s.host.Writer.Counted(r.Uint64(), r.Uint64())
 	if !ok {
-		return fmt.Errorf("%w: it no longer has the counts", errDeclined)
+		return fmt.Errorf("%w: it no longer has the counts", exchange.ErrDeclined)
 	}
 	answer.Bytes(c.AppendTo(nil))
 	return r.Close()
 }
 
-func (e *Engine) answerPreview(r *partial.Reader, answer *partial.Writer) error {
+func (s *Surveyor) answerPreview(r *partial.Reader, answer *partial.Writer) error {
 	w, err := readWrite(r)
 	if err != nil {
 		return err
 	}
-	c, err := e.previewShare(w)
-	if err == nil && !c.Summed { // the table is no longer the split one
+	c, err := s.host.Preview(w)
+	if err == nil && !c.Summed {
+		// The table is no longer the split table that the other node has seen.
 		return write.StaleSurvey()
 	}
 	answer.Bytes(c.AppendTo(nil))
 	return err
 }
 
-// previewShare counts what a write would remove of this engine's share.
-func (e *Engine) previewShare(w *protocol.Write) (write.Counts, error) {
-	if w.Remove != nil && w.Remove.Kind == protocol.RemoveIndicator {
-		return e.countIndicator(w)
+func (s *Surveyor) answerUndeclared(r *partial.Reader, answer *partial.Writer) error {
+	w, err := readWrite(r)
+	if err != nil {
+		return err
 	}
-	e.examine(w)
-	e.applying.Lock()
-	defer e.done()
-	return e.writer.Preview(w)
+	if w.Put != nil && len(w.Put.Reports) > 0 {
+		s.host.BetweenWrites(func() { err = s.host.Writer.CheckUndeclared(w.Put) })
+	}
+	numbers := s.host.Writer.Declared.Numbers()
+	answer.Int(len(numbers))
+	for _, number := range numbers {
+		answer.Int64(int64(number))
+	}
+	return err
 }

@@ -1,4 +1,4 @@
-package engine
+package scatter
 
 import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -8,22 +8,21 @@ import (
 
 // shareEnds is the stage at which all shards learn the last day of the split tables in which a
 // request looks ahead. The tables are in the order of the request's text.
-func (j *job) shareEnds(reads *model.Reads) error {
-	if !j.root.AnyPartial(reads.Ends) {
+func (j *Job) shareEnds(reads *model.Reads) error {
+	if !j.Root.AnyPartial(reads.Ends) {
 		return nil
 	}
 	days := map[int]int64{}
 	for _, slot := range reads.Ends {
-		days[slot] = screen.NewestDay(j.root.Table(slot))
+		days[slot] = screen.NewestDay(j.Root.Table(slot))
 	}
-	err := j.x.Share("ends", func(f *partial.Fold) {
+	err := j.Shards.Share("ends", func(f *partial.Fold) {
 		for _, slot := range reads.Ends {
 			day := days[slot]
 			f.Max(&day)
 			days[slot] = day
 		}
 	})
-	with := *j.root
-	with.Root, j.root = *j.root.WithEnds(days), &with
+	j.replaceData(j.Root.WithEnds(days))
 	return err
 }
