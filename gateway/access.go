@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"bytes"
 	"context"
 	"time"
 
@@ -44,8 +43,10 @@ func (c *call) hideErrorLater() bool {
 	if !user.Restricted() {
 		return false
 	}
-	rejection := &protocol.Error{Code: c.Reply.Code}
-	if rejection.Decode(bytes.Clone(c.Reply.Payload)) != nil || !user.HidesError(rejection) {
+	rejection := new(protocol.Error)
+	err := rejection.Decode(c.Reply.Payload)
+	rejection.Code = c.Reply.Code // The code travels in the header.
+	if err != nil || !user.HidesError(rejection) {
 		return false
 	}
 	// The call keeps its token, so a drain waits for it, and the context ends with the connection.
