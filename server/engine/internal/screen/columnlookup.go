@@ -53,8 +53,8 @@ type derivedUse struct {
 const liveViewsPerChunk = 2
 
 // viewPointers returns the pointers to the views of a chunk. Each pointer may be nil.
-func (d *derivedUse) viewPointers(chunk int) []atomic.Pointer[columnView] {
-	if d.live {
+func (d *derivedColumn) viewPointers(chunk int) []atomic.Pointer[columnView] {
+	if d.key.live {
 		return d.views[liveViewsPerChunk*chunk:][:liveViewsPerChunk]
 	}
 	return d.views[chunk:][:1]
@@ -90,6 +90,7 @@ func (cl *columnLookup) column(table *pit.Table, id derivedID, inputs *expr.Inpu
 			known:     table.Filter.Known,
 			shared:    shared,
 			manyDates: cl.dates.manyDates && id.isComputed(),
+			live:      lookup.live,
 			derivedID: id,
 		}
 		viewCount := rt.ChunkCount()

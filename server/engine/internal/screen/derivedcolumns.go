@@ -33,7 +33,7 @@ type derivedColumn struct {
 	// mu serializes the queries that store rows in the views.
 	mu sync.Mutex
 	// views holds the pointers to the views, in the order of the chunks; see
-	// derivedUse.viewPointers.
+	// viewPointers.
 	views []atomic.Pointer[columnView]
 	// groups is set only for a column of group numbers.
 	groups *groupNumbers
@@ -77,6 +77,8 @@ type derivedKey struct {
 	// manyDates is set for values that a query at many dates has computed. Such a query updates a
 	// window from one date to the next, which may round differently than computing the window anew.
 	manyDates bool
+	// live is derivedUse.live. It decides how many views the column has for each chunk.
+	live bool
 	derivedID
 }
 
