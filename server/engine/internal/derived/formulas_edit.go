@@ -54,14 +54,15 @@ func (v *viewFormulas) othersChanged(from, to *Root, changed []uint32) bool {
 
 // agesChanged reports whether other reports may be overdue at a later root, so that more than the
 // changed subjects differ.
-func (a *AsOfView) agesChanged(from, to *Root, changed []uint32, reader *series.Reader) bool {
+func (a *AsOfView) agesChanged(from, to *Root, reader *series.Reader) bool {
 	v := a.formulas
 	if len(v.inputs.Ages) == 0 {
 		return false
 	}
 	hasOptions := a.key.to != series.Latest || a.key.hasKnown || a.key.count > 0 && !a.key.ranked
 	if hasOptions {
-		return v.countRewritten(from, to, changed) > 0 && from.UniverseVersion(v.reads, a.key.to) != to.UniverseVersion(v.reads, a.key.to)
+		rewritten := slices.ContainsFunc(v.reads, func(slot int) bool { return !from.Table(slot).SameReports(to.Table(slot)) })
+		return rewritten && from.UniverseVersion(v.reads, a.key.to) != to.UniverseVersion(v.reads, a.key.to)
 	}
 	return slices.ContainsFunc(v.reads, func(slot int) bool { return from.MovesNewestDay(&to.Root, reader, slot, a.key.today) })
 }
@@ -100,7 +101,7 @@ func (m *Manager) advanceFormulas(a *AsOfView, from, to *Root, changed []uint32,
 		reader.MemoryOnly = memoryOnly
 		reader.Reset() // an error drops only this view
 	}()
-	if a.agesChanged(from, to, changed, reader) {
+	if a.agesChanged(from, to, reader) {
 		return nil
 	}
 	t, e := model.NewTableBuilder(a.Table, m.shapes), next.key.evaluation(a.formulas.columns)

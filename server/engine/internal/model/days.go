@@ -172,12 +172,18 @@ func (r *Root) NewestDayOn(history *series.Reader, slot int, today int64) (int64
 // MovesNewestDay reports whether a table's NewestDayOn may differ between r and a later root with
 // the same catalog. It is true if history that cannot be read would decide.
 func (r *Root) MovesNewestDay(next *Root, history *series.Reader, slot int, today int64) bool {
-	if r.Table(slot).rewrites == next.Table(slot).rewrites && r.Table(slot).calendar == next.Table(slot).calendar {
+	if r.Table(slot).SameReports(next.Table(slot)) {
 		return false
 	}
 	before, errBefore := r.NewestDayOn(history, slot, today)
 	after, errAfter := next.NewestDayOn(history, slot, today)
 	return before != after || errBefore != nil || errAfter != nil
+}
+
+// SameReports reports whether a later version of the table has the same reports, apart from the
+// values that ticks have replaced.
+func (t *Table) SameReports(later *Table) bool {
+	return t.rewrites == later.rewrites && t.calendar == later.calendar
 }
 
 // EndsAfter reports whether the table has, or had, a report on a day after that of a time.
