@@ -5,25 +5,26 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/delays"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// An adjusted period or recent query gives a model.ShareBasis to each pit.Reader that it uses: to
+// An adjusted period or recent query gives a asof.ShareBasis to each pit.Reader that it uses: to
 // those of its formulas, and to the reader that adjusts its stored values.
 
 // resolveShares finds the last day of an adjusted query, unless splits change none of its columns.
 func (p *plan) resolveShares(q protocol.Query, e *Engine) {
 	c := p.Root.Catalog()
-	if !delays.IsAdjusted(q) || !slices.ContainsFunc(p.columns, func(column int) bool { return c.Adjusts(p.Slot, column) }) {
+	if !delays.IsAdjusted(q) || !c.AdjustsAny(p.Slot, p.columns) {
 		return
 	}
 	last := p.day(e)
 	if horizon := delays.Horizon(q); horizon.Given {
 		last = min(last, horizon.Seconds)
 	}
-	p.shares = model.ShareBasis{Given: true, Day: pit.DayOf(last), Known: q.Asked().KnownAt}
+	p.shares = asof.ShareBasis{Given: true, Day: pit.DayOf(last), Known: q.Asked().KnownAt}
 }
 
 // adjustRuns adjusts the stored values of some runs, which lie column after column.
@@ -34,7 +35,7 @@ func (p *plan) adjustRuns(sc *scratch, runs []series.Run, values []float64) erro
 	r, rows, row := &sc.adjuster, rowsOf(runs), 0
 	r.Start(sc.ctx, &p.Root.Root, &sc.Reader, nil)
 	defer r.End()
-	r.MoveTo(pit.Point{Own: p.Slot, Shares: p.shares})
+	r.MoveTo(asof.Unlimited(p.Slot, p.shares))
 	for i := range runs {
 		for c, column := range p.columns {
 			if !p.Root.Catalog().IsFormula(p.Slot, column) {
@@ -55,18 +56,15 @@ func (p *plan) adjustRuns(sc *scratch, runs []series.Run, values []float64) erro
 // split, and not that of the filing, so that most rows of a date still share their moment.
 func (p *plan) findRowShares(sc *scratch) error {
 	w, c := &sc.formulas, p.Root.Catalog()
-	if p.shares.Given || !slices.ContainsFunc(w.Columns, func(column int) bool { return c.Adjusts(p.Slot, column) }) {
+	if p.shares.Given || !c.AdjustsAny(p.Slot, w.Columns) {
 		return nil
 	}
-	known := protocol.Instant{Given: w.Filter.HasKnown}
-	if known.Given {
-		known.Seconds = w.Filter.Known
-	}
+	known := w.Moment.KnownIn(p.Slot)
 	readsAsKnown := c.Table(p.Slot).Cadence.Monthly()
 	r := &sc.adjuster
 	r.Start(sc.ctx, &p.Root.Root, &sc.Reader, nil)
 	defer r.End()
-	r.MoveTo(pit.Point{Own: p.Slot})
+	r.MoveTo(asof.Unlimited(p.Slot, asof.ShareBasis{}))
 	for i := range w.rows {
 		row := &w.rows[i]
 		if row.rowMoment == noMoment {
@@ -78,7 +76,7 @@ func (p *plan) findRowShares(sc *scratch) error {
 		// so it has nothing to undo. Without a basis of their own, its windows slide from row to
 		// row.
 		if !readsAsKnown || day != own {
-			row.shares = model.ShareBasis{Given: true, Day: day, Known: known}
+			row.shares = asof.ShareBasis{Given: true, Day: day, Known: known}
 		}
 		if err := sc.query.Check(); err != nil {
 			return err

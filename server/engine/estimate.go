@@ -2,8 +2,10 @@ package engine
 
 import (
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // HasDerivedView reports whether a ranking has its sorted index already, so that it costs no more
@@ -38,15 +40,15 @@ func (e *Engine) HasDerivedView(q protocol.Query, c *protocol.Change) bool {
 	if p.first, ok = rt.Catalog().Readable(p.Slot).Column(v.IDs[0]); !ok {
 		return false
 	}
-	p.filter.HasKnown, p.filter.Known = v.KnownAt.Given, v.KnownAt.Seconds
-	rt.DefaultTypes(p.Slot, &p.filter)
+	p.filter.Knowledge = series.KnownBy(v.KnownAt)
+	rt.DefaultTypes(p.Slot, &p.filter.TypeChoice)
 	if p.resolvePage(rank, c) != nil || p.resolveDates(c.When(when), span) != nil || p.Empty {
 		return true // it is refused or answered without looking at a subject
 	}
 	if rt.Catalog().HasFormulas(p.Slot) {
 		var few [8]int
 		if columns := appendNamedFormulas(few[:0], rt.Catalog(), p.Slot, q, c); len(columns) > 0 {
-			formulas := model.Evaluation{Slot: p.Slot, Columns: columns}
+			formulas := asof.Evaluation{Columns: columns}
 			p.setMoment(&formulas, e, momentOf(q, c), v.KnownAt)
 			return rt.FindFormulaView(&formulas, p.From).HasIndex(set, p.Column)
 		}

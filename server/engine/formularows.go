@@ -7,7 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -27,7 +27,7 @@ type rowMoment struct {
 	known int64 // series.Latest = that of the query
 	typ   int64 // the report type that goes first; negative = the query's types
 	// shares says in the shares of which day the formulas count, unless the query is adjusted.
-	shares model.ShareBasis
+	shares asof.ShareBasis
 }
 
 // noMoment is that of a report that no screen uses, because another replaces it from the instant
@@ -70,7 +70,7 @@ func (f *formulaWork) setDays(refs []dayRef) {
 // answerFormulaRows answers a query of several reports for each subject.
 func (p *plan) answerFormulaRows(sc *scratch, r *protocol.Result) error {
 	w := &sc.formulas
-	p.Root.DefaultTypes(p.Slot, &w.Filter) // superseded reports are listed without them
+	p.Root.DefaultTypes(p.Slot, &w.Types) // superseded reports are listed without them
 	if p.grouping == byDay {
 		if err := p.answerFormulaDays(sc, r); err != nil {
 			return err
@@ -155,7 +155,7 @@ func (p *plan) groupRows(sc *scratch, moments int) []screen.Rows {
 	w.subjects = sized(w.subjects, len(w.rows))
 	for first, i := 0, 0; i < len(w.rows) && w.rows[i].rowMoment != noMoment; i++ { // noMoment sorts last
 		if w.subjects[i] = w.rows[i].number; i+1 == len(w.rows) || w.rows[i+1].rowMoment != w.rows[i].rowMoment {
-			all = append(all, screen.Rows{Evaluation: p.evaluationAt(sc.engine, w.Evaluation, w.rows[i].rowMoment), Subjects: w.subjects[first : i+1]})
+			all = append(all, screen.Rows{Evaluation: p.evaluationAt(sc, w.rows[i].rowMoment), Subjects: w.subjects[first : i+1]})
 			first = i + 1
 		}
 	}
@@ -163,12 +163,17 @@ func (p *plan) groupRows(sc *scratch, moments int) []screen.Rows {
 }
 
 // evaluationAt narrows the evaluation of a query to the moment of a row.
-func (p *plan) evaluationAt(engine *Engine, e model.Evaluation, m rowMoment) model.Evaluation {
-	e.At, e.Filter = protocol.At(m.at), p.filterAt(e.Filter, m)
-	e.OthersKnown, e.Shares = p.othersKnown(m, &e.Filter), cmp.Or(p.shares, m.shares)
-	known := cmp.Or(e.OthersKnown, protocol.Instant{Seconds: e.Filter.Known, Given: e.Filter.HasKnown})
-	e.Visibility = model.Visibility{Lagged: p.lags(engine, known), AgesFromDay: true}
-	return e
+func (p *plan) evaluationAt(sc *scratch, m rowMoment) asof.Evaluation {
+	w := &sc.formulas
+	filter := p.filterAt(w.filter(), m)
+	known := protocol.Instant{Seconds: filter.Known, Given: filter.HasKnown}
+	moment := asof.OfRow(p.Root.Catalog(), p.Slot, m.at, known, cmp.Or(p.shares, m.shares), p.clock(sc.engine))
+	return asof.Evaluation{Moment: moment, Columns: w.Columns, Types: filter.TypeChoice}
+}
+
+// filter returns the filter of the query, from which those of its rows are narrowed.
+func (f *formulaWork) filter() series.Filter {
+	return series.Filter{TypeChoice: f.Types, Knowledge: series.KnownBy(f.Moment.KnownIn(f.Moment.Own()))}
 }
 
 // rowsByMoment returns the evaluations that answerFormulaRows may make, without making them.
@@ -177,7 +182,7 @@ func (p *plan) rowsByMoment(sc *scratch) (_ []screen.Rows, err error) {
 	if p.Empty {
 		return nil, nil
 	}
-	if p.Root.DefaultTypes(p.Slot, &w.Filter); p.grouping == byDay {
+	if p.Root.DefaultTypes(p.Slot, &w.Types); p.grouping == byDay {
 		err = p.pickDays(p.Root.Matching(&p.Set, p.Numbers, &sc.Resolver), sc)
 		w.setDays(sc.dayRefs)
 	} else {
@@ -197,19 +202,9 @@ func (p *plan) rowsByMoment(sc *scratch) (_ []screen.Rows, err error) {
 	return p.groupRows(sc, moments), nil
 }
 
-// othersKnown returns the time by which the reports of other tables must have been declared for a
-// row of a daily or monthly table. A quarterly row has none, so that its statements meet.
-func (p *plan) othersKnown(m rowMoment, f *series.Filter) protocol.Instant {
-	end := protocol.DayStart(m.at) + protocol.SecondsPerDay - 1
-	if !p.Root.Catalog().Table(p.Slot).Cadence.Monthly() || f.HasKnown && f.Known <= end {
-		return protocol.Instant{}
-	}
-	return protocol.At(end)
-}
-
 // findMoments gives each row its moment, sorts the rows by it, and returns the number of moments.
 func (p *plan) findMoments(sc *scratch) (moments int, err error) {
-	rows := sc.formulas.rows
+	rows, filter := sc.formulas.rows, sc.formulas.filter()
 	var s series.Cursor
 	for i := range rows {
 		if i == 0 || rows[i].number != rows[i-1].number {
@@ -221,7 +216,7 @@ func (p *plan) findMoments(sc *scratch) (moments int, err error) {
 				return 0, err
 			}
 		}
-		rows[i].rowMoment = p.momentOfReport(s, rows[i].report, sc.formulas.Filter)
+		rows[i].rowMoment = p.momentOfReport(s, rows[i].report, filter)
 	}
 	s.Release()
 	if err := p.findRowShares(sc); err != nil {

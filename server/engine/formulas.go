@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -19,7 +20,7 @@ import (
 
 // formulaWork is the working memory of a query with formulas.
 type formulaWork struct {
-	model.Evaluation
+	asof.Evaluation
 	subjects []uint32
 	values   []float64
 	rows     []formulaRow
@@ -37,9 +38,9 @@ const (
 
 // findFormulas sets e.Columns to the formulas among the columns and the field of a plan, and
 // reports whether there are any.
-func (p *plan) findFormulas(e *model.Evaluation, columns []int) bool {
+func (p *plan) findFormulas(e *asof.Evaluation, columns []int) bool {
 	c := p.Root.Catalog()
-	e.Slot, e.Columns = p.Slot, e.Columns[:0]
+	e.Columns = e.Columns[:0]
 	for _, column := range columns {
 		e.Columns = appendFormula(e.Columns, c, p.Slot, column)
 	}
@@ -96,32 +97,14 @@ func (e *Engine) readsBeyondScope(rt *model.Root, q protocol.Query) bool {
 	var few [8]int
 	columns := appendNamedFormulas(few[:0], c, slot, q, &noChange)
 	shared, dated := c.Traits(slot, columns)
-	return shared || dated || len(columns) > 0 && readsFuture(rt, slot, columns, model.EndOfTomorrow(e.now()))
+	return shared || dated || len(columns) > 0 && asof.ReadsFuture(rt, slot, columns, e.now())
 }
 
-// readsFuture reports whether a limit may hide a report from one of some formulas.
-func readsFuture(rt *model.Root, slot int, columns []int, until protocol.Instant) bool {
-	return slices.ContainsFunc(columns, func(column int) bool {
-		return rt.HasFutureReports(rt.Catalog().Formula(slot, column).Reads, until)
-	})
-}
-
-// setMoment completes an evaluation with the report types of a plan and the times of its query.
-func (p *plan) setMoment(e *model.Evaluation, engine *Engine, at, known protocol.Instant) {
-	e.At, e.Today, e.Visibility = at, 0, model.Visibility{}
-	e.OthersKnown, e.Lagged = p.knowledgeOfOthers(engine, at, known)
-	// The limit changes every day, so it is left out where it hides nothing. Other shards may have
-	// reports that it hides.
-	if until := p.until(engine); !at.Given &&
-		(p.Root.FormulasPartial(p.Slot, e.Columns) || readsFuture(&p.Root.Root, p.Slot, e.Columns, until)) {
-		e.Until = until
-	}
-	e.Filter = series.Filter{Types: p.filter.Types, Ranked: p.filter.Ranked, NoTypes: p.filter.NoTypes, HasKnown: known.Given}
-	if known.Given {
-		e.Filter.Known = known.Seconds
-	} else if _, dated := p.Root.Catalog().Traits(p.Slot, e.Columns); (dated || p.Root.ZonedAttributes()) && !at.Given {
-		e.Today = p.day(engine)
-	}
+// setMoment completes an evaluation with the report types of a plan and the limits of its query.
+func (p *plan) setMoment(e *asof.Evaluation, engine *Engine, at, known protocol.Instant) {
+	moment := p.moment(engine, at, known)
+	e.Moment = moment.ForFormulas(&p.Root.Root, e.Columns)
+	e.Types = p.filter.TypeChoice
 }
 
 // formulaPage is page for a plan with formulas, which needs their view.

@@ -79,7 +79,7 @@ func (l *Lists) Find(payload []byte) (applied uint64, ok bool) {
 	if !p.list(q, l.sc) {
 		return 0, false
 	}
-	rt.DefaultTypes(v.slot, &p.filter)
+	rt.DefaultTypes(v.slot, &p.filter.TypeChoice)
 	if (v.computed || rt.Catalog().IsFormula(v.slot, p.Column)) && p.findFormulas(&l.sc.formulas.Evaluation, v.columns) {
 		return l.formulaPage(&p, v, q.Timestamp)
 	}

@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -42,7 +43,7 @@ func (p *plan) pickReported(sc *scratch) error {
 	if sc.Reader.MemoryOnly {
 		return ErrNotResident
 	}
-	c := screen.Condition{Slot: p.Slot, Filter: p.filter, Dates: p.DateRange}
+	c := screen.Condition{Moment: asof.Unlimited(p.Slot, asof.ShareBasis{}), Filter: p.filter, Dates: p.DateRange}
 	reported, err := sc.engine.screens.AppendReported(sc.ctx, sc.view(p.Root), &c, sc.Page[:0], p.distinctMatches(sc))
 	sc.Page, sc.rows = reported, sc.rows[:0]
 	sc.makeRoom(len(reported))

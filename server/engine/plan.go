@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
@@ -37,9 +38,9 @@ type plan struct {
 	today    int64        // see day; 0 = the clock was not read yet
 	now      int64        // See time. It is 0 until the clock is read.
 
-	asFiled        bool             // see protocol.Period.AsFiled
-	omitsInherited bool             // see protocol.Period.OmitInherited
-	shares         model.ShareBasis // see adjusted.go
+	asFiled        bool            // see protocol.Period.AsFiled
+	omitsInherited bool            // see protocol.Period.OmitInherited
+	shares         asof.ShareBasis // see adjusted.go
 
 	// Of a job (splitranking.go).
 	dayPages map[int64]rank.Page // in place of Page, in a ranking by day

@@ -39,7 +39,7 @@ func (p *plan) resolveNames(q protocol.Query, sc *scratch, r *protocol.Result) e
 		return err
 	}
 	if op := q.Op(); v.With&protocol.WithSuperseded == 0 || op != protocol.OpPeriod && op != protocol.OpRecent {
-		p.Root.DefaultTypes(p.Slot, &p.filter)
+		p.Root.DefaultTypes(p.Slot, &p.filter.TypeChoice)
 	}
 	if err := p.resolveList(q, v, keys, sc, r); err != nil {
 		return err
@@ -167,7 +167,7 @@ func (p *plan) resolveAnyIDs(ids []string, sc *scratch, r *protocol.Result) erro
 // resolveFilter resolves which reports a view sees.
 func (p *plan) resolveFilter(v *protocol.View, sc *scratch) error {
 	f := &p.filter
-	f.HasKnown, f.Known = v.KnownAt.Given, v.KnownAt.Seconds
+	f.Knowledge = series.KnownBy(v.KnownAt)
 	if err := validate.Instant("known_at", v.KnownAt); err != nil || len(v.ReportTypes) == 0 {
 		return err
 	}

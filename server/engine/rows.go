@@ -75,7 +75,7 @@ func (p *plan) answerRows(sc *scratch, r *protocol.Result) error {
 // 28).
 func (p *plan) appendRows(refs []series.Ref, s series.Cursor, from, to int64, number uint32) []series.Ref {
 	var defaults, latest series.Filter
-	p.Root.DefaultTypes(p.Slot, &defaults)
+	p.Root.DefaultTypes(p.Slot, &defaults.TypeChoice)
 	start := len(refs)
 	for i := s.Search(to); i < s.Len() && s.Date(i) >= from; i = s.After(i, &latest) {
 		if len(refs) == start || s.Date(i) != s.Date(int(refs[len(refs)-1].Position)) {

@@ -113,32 +113,16 @@ func (s *screenSource) AsOf(slot int, f *series.Filter, dates *model.DateRange, 
 
 // condition returns that of a resolved ranking.
 func (p *plan) condition(q protocol.Query, c *protocol.Change, e *Engine) screen.Condition {
-	at, known := momentOf(q, c), q.Asked().KnownAt
-	condition := screen.Condition{Where: protocol.Condition(q), At: at, Known: known, Slot: p.Slot, Filter: p.filter,
-		Dates: p.DateRange, Subjects: p.Selection}
-	condition.OthersKnown, condition.Lagged = p.knowledgeOfOthers(e, at, known)
-	if !at.Given {
-		condition.Until = p.until(e)
+	return screen.Condition{
+		Where:    protocol.Condition(q),
+		Moment:   p.moment(e, momentOf(q, c), q.Asked().KnownAt),
+		Filter:   p.filter,
+		Dates:    p.DateRange,
+		Subjects: p.Selection,
 	}
-	return condition
 }
 
-// knowledgeOfOthers returns how the expressions of a ranking read other tables: the limit that
-// replaces known_at there, if any, and model.Visibility.Lagged. A quarterly table gets no such
-// limit, so that the statements of one quarter meet.
-func (p *plan) knowledgeOfOthers(e *Engine, at, known protocol.Instant) (others protocol.Instant, lagged bool) {
-	if !known.Given && p.Root.Catalog().Table(p.Slot).Cadence.Monthly() {
-		others, known = at, at
-	}
-	return others, p.lags(e, known)
-}
-
-// lags returns model.Visibility.Lagged for expressions that read other tables as known at a time.
-func (p *plan) lags(e *Engine, known protocol.Instant) bool {
-	return known.Given && p.Root.Catalog().Table(p.Slot).Cadence == protocol.CadenceDay && known.Seconds < p.day(e)
-}
-
-// momentOf returns the moment at which the condition of a query looks at other tables: its
+// momentOf returns the time at which the expressions of a ranking look at other tables: its
 // timestamp or the end of its range, whichever is earlier.
 func momentOf(q protocol.Query, c *protocol.Change) protocol.Instant {
 	at, to := protocol.Instant{}, protocol.Instant{}

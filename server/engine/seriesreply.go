@@ -45,7 +45,7 @@ func (l *ListedSeries) Find(op protocol.Op, payload []byte) (applied uint64, ok 
 		return 0, false
 	}
 	p := plan{TableRef: derived.TableRef{Root: rt, Slot: v.slot, Table: rt.Table(v.slot)}}
-	rt.DefaultTypes(v.slot, &p.filter)
+	rt.DefaultTypes(v.slot, &p.filter.TypeChoice)
 	if !p.listSeries(op, q, views.sc) || !l.pick(&p, v.columns) || views.sc.Reader.Err() != nil {
 		l.forget()
 		return 0, false

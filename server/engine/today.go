@@ -4,8 +4,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/wallclock"
 	"github.com/kamaitachi/kamaitachi/internal/query/savedscreen"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -66,8 +66,13 @@ func (p *plan) time(e *Engine) int64 {
 	return p.now
 }
 
-// until returns model.Visibility.Until for a query without a time.
-func (p *plan) until(e *Engine) protocol.Instant { return model.EndOfTomorrow(p.time(e)) }
+// clock returns the present time of the plan.
+func (p *plan) clock(e *Engine) asof.Clock { return asof.Clock{Now: p.time(e), Today: p.day(e)} }
+
+// moment returns the moment at which the expressions of a ranking with the given limits read.
+func (p *plan) moment(e *Engine, at, known protocol.Instant) asof.Moment {
+	return asof.OfRanking(p.Root.Catalog(), p.Slot, at, known, p.clock(e))
+}
 
 // today returns the days from which the delays of saved screens count. All shards of a job get the
 // same days.

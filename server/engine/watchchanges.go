@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
@@ -112,7 +113,8 @@ func (t *tracker) compare(old, next *model.Root) {
 		}
 		// The newest day decides which other subjects are overdue.
 		written.All = written.All || slices.ContainsFunc(t.days, func(today int64) bool {
-			return old.MovesNewestDay(next, history, slot, today)
+			moment := presentIn(next, slot, today)
+			return moment.MovesNewestDay(old, next, history, slot, series.TypeChoice{})
 		})
 		replaced = append(replaced, journalEntry{next.Draft(), slot, numbers})
 	}
@@ -124,6 +126,12 @@ func (t *tracker) compare(old, next *model.Root) {
 			}
 		}
 	}
+}
+
+// presentIn returns the moment of a watch on a table, on the day that begins at the time today.
+func presentIn(rt *model.Root, slot int, today int64) asof.Moment {
+	var none protocol.Instant
+	return asof.OfRanking(rt.Catalog(), slot, none, none, asof.Clock{Now: today, Today: today})
 }
 
 // addKeys adds all keys by which a watch may list a subject.
@@ -179,7 +187,8 @@ func (t *tracker) addForeign(rt *model.Root, history *series.Reader, w *protocol
 	}
 	// The write cannot move the table's newest day if this shard has a report that is as new.
 	written.All = written.All || len(removals) > 0 || slices.ContainsFunc(t.days, func(today int64) bool {
-		local, err := rt.NewestDayOn(history, slot, today)
+		moment := presentIn(rt, slot, today)
+		local, err := moment.NewestDay(rt, history, slot, series.TypeChoice{})
 		return err != nil || local < min(newest, today)
 	})
 	for i := range removals {

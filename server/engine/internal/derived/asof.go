@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -30,16 +31,15 @@ type AsOfView struct {
 // asOfTypes is the maximum number of report types that an as-of view may be restricted to.
 const asOfTypes = protocol.MaxReportTypes
 
-// asOfKey identifies an as-of view. Its range is given by dates that the table has (calendar), so
+// asOfKey identifies an as-of view. Its limits are narrowed to the dates that the table has, so
 // that all times between two of these share one view.
 type asOfKey struct {
-	slot     int
-	from, to int64
-	hasKnown bool
-	ranked   bool
-	known    int64
-	types    [asOfTypes]uint32
-	count    int // of types; 0 = all types
+	slot   int
+	limits asof.Limits
+	types  [asOfTypes]uint32
+	// count is the number of types, or 0 for all types.
+	count  int
+	ranked bool
 	formulaKey
 }
 
@@ -49,23 +49,28 @@ func (a *AsOfView) usage() *usage { return a.use }
 
 func (a *AsOfView) bytes() int { return a.Table.ColumnBytes() + a.indexes.bytes() + a.ranks.bytes() }
 
-// filter returns the filter of a key; it borrows from the key.
-func (a *asOfKey) filter() series.Filter {
-	f := series.Filter{HasKnown: a.hasKnown, Known: a.known, Ranked: a.ranked}
+// typeChoice returns the report types of a key. The result borrows from the key.
+func (a *asOfKey) typeChoice() series.TypeChoice {
+	t := series.TypeChoice{Ranked: a.ranked}
 	if a.count > 0 {
-		f.Types = a.types[:a.count]
+		t.Types = a.types[:a.count]
 	}
-	return f
+	return t
+}
+
+// filter returns the filter of a key. The result borrows from the key.
+func (a *asOfKey) filter() series.Filter {
+	return series.Filter{TypeChoice: a.typeChoice(), Knowledge: a.limits.Knowledge}
 }
 
 // newAsOfKey returns the key of the as-of view that shows which reports count, unless there are too
 // many report types.
-func newAsOfKey(slot int, f *series.Filter, dates *model.DateRange) (k asOfKey, ok bool) {
-	if len(f.Types) > asOfTypes {
+func newAsOfKey(slot int, types *series.TypeChoice, limits asof.Limits) (k asOfKey, ok bool) {
+	if len(types.Types) > asOfTypes {
 		return k, false
 	}
-	k = asOfKey{slot: slot, from: dates.From, to: dates.To, hasKnown: f.HasKnown, known: f.Known, ranked: f.Ranked}
-	k.count = copy(k.types[:], f.Types)
+	k = asOfKey{slot: slot, limits: limits, ranked: types.Ranked}
+	k.count = copy(k.types[:], types.Types)
 	return k, true
 }
 
@@ -88,8 +93,8 @@ func newAsOfView(rt *Root, key asOfKey, all *series.Shapes, sc *Session) (*AsOfV
 			if !s.Exists() {
 				continue
 			}
-			guess = s.SearchNear(key.to, guess)
-			if at := s.NewestFrom(guess, &f, key.from); at >= 0 {
+			guess = s.SearchNear(key.limits.To, guess)
+			if at := s.NewestFrom(guess, &f, key.limits.From); at >= 0 {
 				to.Project(uint32(i)<<model.ChunkBits|uint32(row), s, at)
 			}
 			s.Release()
@@ -119,7 +124,7 @@ func (a *AsOfView) advance(to *Root, changed []uint32, reader *series.Reader, al
 		}
 		s, at := reader.Open(resident), -1
 		if exists {
-			at = s.Newest(&f, a.key.from, a.key.to)
+			at = s.Newest(&f, a.key.limits.From, a.key.limits.To)
 		}
 		if a.shows(n, s, at) {
 			continue
@@ -194,7 +199,7 @@ func (m *missedAsOf) enough(hash uint64, subjects, loss int) bool {
 // AsOfForList is AsOfView for a list. Where there is none it is built once that is worth it: of
 // a small table at once, and of a large one in the background.
 func (m *Manager) AsOfForList(at TableRef, f *series.Filter, dates *model.DateRange, size int, sc *Session) (*AsOfView, error) {
-	key, ok := newAsOfKey(at.Slot, f, dates)
+	key, ok := newAsOfKey(at.Slot, &f.TypeChoice, asof.LimitsOf(f, dates))
 	if !ok || !at.Root.Switches().On(caches.AsOfViews) {
 		return nil, nil
 	}

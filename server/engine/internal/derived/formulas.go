@@ -7,30 +7,26 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
-	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // A formula view is an as-of view whose rows also have the values of some formulas, so that the
 // code which ranks stored columns ranks them. Unlike other as-of views it has rank columns, exists
-// for the newest reports too, and is keyed by the exact times of its query, at which it reads other
+// for the newest reports too, and is keyed by the moment of its query, at which it reads other
 // tables. It gains formulas as queries ask for them.
 
 // Evaluator computes formulas for a list of subjects into dst, column after column.
-type Evaluator func(ctx context.Context, rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, dst []float64) error
+type Evaluator func(ctx context.Context, rt *model.Root, reader *series.Reader, e *asof.Evaluation, subjects []uint32, dst []float64) error
 
 // formulaKey is the part of an asOfKey that only formula views have. Formulas that expire get views
 // of their own, so that they do not take others with them.
 type formulaKey struct {
-	today    int64 // model.Evaluation.Today
+	moment   asof.Moment
 	computed bool
 	shared   bool // a write to a subject that of() reads drops the view
 	across   bool // any write to an input drops the view
-
-	// These are the fields of model.Evaluation.
-	othersKnown protocol.Instant
-	visibility  model.Visibility
 }
 
 // viewFormulas are the formulas of a view.
@@ -43,26 +39,18 @@ type viewFormulas struct {
 
 // newFormulaKey returns the key of the view for reports from a date on, unless there are too many
 // report types.
-func newFormulaKey(rt *Root, e *model.Evaluation, from int64) (asOfKey, bool) {
-	dates := model.DateRange{From: from, To: series.Latest}
-	if e.At.Given {
-		dates.To = e.At.Seconds
-	}
-	key, ok := newAsOfKey(e.Slot, &e.Filter, &dates)
-	shared, _ := rt.Catalog().Traits(e.Slot, e.Columns)
-	key.formulaKey = formulaKey{today: e.Today, computed: true, shared: shared, across: shared && rt.Catalog().UsesUniverse(e.Slot, e.Columns),
-		othersKnown: e.OthersKnown, visibility: e.Visibility}
+func newFormulaKey(rt *Root, e *asof.Evaluation, from int64) (asOfKey, bool) {
+	slot := e.Moment.Own()
+	key, ok := newAsOfKey(slot, &e.Types, e.Moment.Requested(from))
+	shared, _ := rt.Catalog().Traits(slot, e.Columns)
+	across := shared && rt.Catalog().UsesUniverse(slot, e.Columns)
+	key.formulaKey = formulaKey{moment: e.Moment, computed: true, shared: shared, across: across}
 	return key, ok
 }
 
 // evaluation returns how the view of a key computes some columns.
-func (a *asOfKey) evaluation(columns []int) *model.Evaluation {
-	e := &model.Evaluation{Slot: a.slot, Columns: columns, Filter: a.filter(), Today: a.today,
-		OthersKnown: a.othersKnown, Visibility: a.visibility}
-	if a.to != series.Latest {
-		e.At.Seconds, e.At.Given = a.to, true
-	}
-	return e
+func (a *asOfKey) evaluation(columns []int) *asof.Evaluation {
+	return &asof.Evaluation{Moment: a.moment, Columns: columns, Types: a.typeChoice()}
 }
 
 // has reports whether a formula view, which may be nil, has all of some formulas.
@@ -87,7 +75,7 @@ func (a *AsOfView) HasIndex(set model.SubjectSet, column int) bool {
 }
 
 // FindFormulaView returns the view with some formulas, or nil. It builds none.
-func (r *Root) FindFormulaView(e *model.Evaluation, from int64) *AsOfView {
+func (r *Root) FindFormulaView(e *asof.Evaluation, from int64) *AsOfView {
 	if key, ok := newFormulaKey(r, e, from); ok {
 		if in := r.asOf(&key); in.has(e.Columns) {
 			return in
@@ -98,7 +86,7 @@ func (r *Root) FindFormulaView(e *model.Evaluation, from int64) *AsOfView {
 
 // FormulaView returns the view with some formulas for a query of size subjects, or nil if the query
 // must evaluate them itself. Views are built when AsOf and AsOfForList would build one.
-func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *model.Evaluation, from int64, size int, sc *Session) (*AsOfView, error) {
+func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *asof.Evaluation, from int64, size int, sc *Session) (*AsOfView, error) {
 	key, ok := newFormulaKey(at.Root, e, from)
 	if !ok || !at.Root.Switches().On(caches.FormulaViews) {
 		return nil, nil
@@ -210,7 +198,7 @@ func (m *Manager) buildFormulas(ctx context.Context, rt *Root, key asOfKey, colu
 }
 
 // fillFormulas computes formulas for those of some subjects that have a row in a table.
-func (m *Manager) fillFormulas(ctx context.Context, t *model.TableBuilder, rt *Root, e *model.Evaluation, subjects []uint32, reader *series.Reader) error {
+func (m *Manager) fillFormulas(ctx context.Context, t *model.TableBuilder, rt *Root, e *asof.Evaluation, subjects []uint32, reader *series.Reader) error {
 	subjects = keep(subjects, func(n uint32) bool { return t.Table().Latest(n).Exists() })
 	values := make([]float64, len(e.Columns)*len(subjects))
 	if err := m.Evaluate(ctx, &rt.Root, reader, e, subjects, values); err != nil {

@@ -55,16 +55,16 @@ func (v *viewFormulas) othersChanged(from, to *Root, changed []uint32) bool {
 // agesChanged reports whether other reports may be overdue at a later root, so that more than the
 // changed subjects differ.
 func (a *AsOfView) agesChanged(from, to *Root, reader *series.Reader) bool {
-	v := a.formulas
-	if len(v.inputs.Ages) == 0 {
+	if len(a.formulas.inputs.Ages) == 0 {
 		return false
 	}
-	hasOptions := a.key.to != series.Latest || a.key.hasKnown || a.key.count > 0 && !a.key.ranked
-	if hasOptions {
-		rewritten := slices.ContainsFunc(v.reads, func(slot int) bool { return !from.Table(slot).SameReports(to.Table(slot)) })
-		return rewritten && from.UniverseVersion(v.reads, a.key.to) != to.UniverseVersion(v.reads, a.key.to)
-	}
-	return slices.ContainsFunc(v.reads, func(slot int) bool { return from.MovesNewestDay(&to.Root, reader, slot, a.key.today) })
+	return slices.ContainsFunc(a.formulas.reads, func(slot int) bool {
+		var types series.TypeChoice
+		if slot == a.key.slot {
+			types = a.key.typeChoice()
+		}
+		return a.key.moment.MovesNewestDay(&from.Root, &to.Root, reader, slot, types)
+	})
 }
 
 // maxAdvanceCost bounds what a write computes for one view, in the unit of screen_cost.
@@ -104,7 +104,7 @@ func (m *Manager) advanceFormulas(a *AsOfView, from, to *Root, changed []uint32,
 	if a.agesChanged(from, to, reader) {
 		return nil
 	}
-	t, e := model.NewTableBuilder(a.Table, m.shapes), next.key.evaluation(a.formulas.columns)
+	t, filter := model.NewTableBuilder(a.Table, m.shapes), next.key.filter()
 	for _, n := range changed {
 		s, err := to.OpenSeries(reader, a.key.slot, n)
 		if err != nil {
@@ -112,14 +112,14 @@ func (m *Manager) advanceFormulas(a *AsOfView, from, to *Root, changed []uint32,
 		}
 		at := -1
 		if s.Exists() {
-			at = s.Newest(&e.Filter, a.key.from, a.key.to)
+			at = s.Newest(&filter, a.key.limits.From, a.key.limits.To)
 		}
 		if at >= 0 || a.Table.Latest(n).Exists() {
 			t.Project(n, s, at)
 		}
 		s.Release()
 	}
-	if m.fillFormulas(context.Background(), t, to, e, changed, reader) != nil {
+	if m.fillFormulas(context.Background(), t, to, next.key.evaluation(a.formulas.columns), changed, reader) != nil {
 		return nil
 	}
 	next.Table = t.Table()

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -127,9 +128,9 @@ func (i *indexKey) hash() uint64 {
 func (a *asOfKey) hash() uint64 {
 	h := uint64(a.slot + 1)
 	if a.computed {
-		h = ^h + uint64(a.today)
+		h = ^h + uint64(a.moment.Day())
 	}
-	for _, part := range [...]uint64{uint64(a.from), uint64(a.to), uint64(a.known), uint64(a.count)} {
+	for _, part := range [...]uint64{uint64(a.limits.From), uint64(a.limits.To), uint64(a.limits.Known), uint64(a.count)} {
 		h = (h ^ part) * hashPrime
 		h ^= h >> 29
 	}
@@ -287,7 +288,7 @@ func (a *asOfKey) cache() caches.Set {
 // AsOf returns the as-of view that shows the reports which count; nil = look into the series.
 // size is of how many subjects the reports are asked; 0 = too few to build a view for them.
 func (m *Manager) AsOf(at TableRef, f *series.Filter, dates *model.DateRange, size int, sc *Session) (*AsOfView, error) {
-	key, ok := newAsOfKey(at.Slot, f, dates)
+	key, ok := newAsOfKey(at.Slot, &f.TypeChoice, asof.LimitsOf(f, dates))
 	if !ok || !at.Root.Switches().On(caches.AsOfViews) {
 		return nil, nil
 	}

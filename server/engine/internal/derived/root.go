@@ -1,6 +1,7 @@
 package derived
 
 import (
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -37,7 +38,7 @@ func (r *Root) Counts() (indexes, asOf, ranks, rows int) {
 func (r *Root) HasIndex(slot int, f *series.Filter, dates *model.DateRange, set model.SubjectSet, column int) bool {
 	have := r.indexes
 	if !dates.Newest {
-		key, ok := newAsOfKey(slot, f, dates)
+		key, ok := newAsOfKey(slot, &f.TypeChoice, asof.LimitsOf(f, dates))
 		in := r.asOfViews.find(&key)
 		if !ok || in == nil {
 			return false
@@ -52,7 +53,7 @@ func (r *Root) CanHaveIndex() bool { return r.indexes.len()+r.asOfViews.len() > 
 
 // FindAsOf returns the as-of view for a filter and dates, or nil. It builds none.
 func (r *Root) FindAsOf(slot int, f *series.Filter, dates *model.DateRange) *AsOfView {
-	if key, ok := newAsOfKey(slot, f, dates); ok {
+	if key, ok := newAsOfKey(slot, &f.TypeChoice, asof.LimitsOf(f, dates)); ok {
 		return r.asOf(&key)
 	}
 	return nil

@@ -33,10 +33,6 @@ type traits struct {
 	timed     bool // A report is known from a time other than midnight.
 }
 
-func (c *calendar) hasUndated() bool { return c != nil && c.undated }
-
-func (c *calendar) hasTimes() bool { return c != nil && c.timed }
-
 // maxDates is the greatest number of report dates that a calendar lists.
 const maxDates = 4096
 
@@ -84,8 +80,8 @@ func (c *calendar) with(number uint32, s series.Cursor, old *series.Series) *cal
 	return next
 }
 
-// knows reports whether every report is known at a time.
-func (c *calendar) knows(time int64) bool { return c == nil || c.known <= time }
+// AllKnownBy reports whether every report of the table is known at a time.
+func (t *Table) AllKnownBy(time int64) bool { return t.calendar == nil || t.calendar.known <= time }
 
 // narrow returns the range from the first to the last report date within a range, open where no
 // report lies beyond, and whether there is a date in it.
@@ -130,7 +126,7 @@ func (t *Table) ResolveDates(p *DateRange, f *series.Filter, timestamp protocol.
 	if timestamp.Given {
 		p.To = min(p.To, timestamp.Seconds)
 	}
-	if f.HasKnown && t.calendar.knows(f.Certain()) {
+	if f.HasKnown && t.AllKnownBy(f.Certain()) {
 		f.HasKnown, f.Known = false, 0
 	}
 	some := false
@@ -145,6 +141,12 @@ func (t *Table) Unwritten() bool { return t.calendar == nil }
 
 // HasDeclareDates reports whether a report of the table has, or had, a declare date.
 func (t *Table) HasDeclareDates() bool { return t.calendar != nil && t.calendar.declared }
+
+// HasUndated reports whether a report of the table has, or had, no declare date.
+func (t *Table) HasUndated() bool { return t.calendar != nil && t.calendar.undated }
+
+// HasTimes reports whether a report of the table is, or was, known from a time other than midnight.
+func (t *Table) HasTimes() bool { return t.calendar != nil && t.calendar.timed }
 
 // HasFirstCopy reports whether a report of the table has, or had, the date FirstCopyDate.
 func (t *Table) HasFirstCopy() bool { return t.calendar != nil && t.calendar.firstCopy }

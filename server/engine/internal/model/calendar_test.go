@@ -45,8 +45,8 @@ func TestCalendarNarrowsARangeToTheSameReports(t *testing.T) {
 		for _, r := range reports {
 			all = all && r.KnownFrom() <= to
 		}
-		if c.knows(to) != all {
-			t.Errorf("all of %v known at %d: %v", reports, to, c.knows(to))
+		if (&Table{calendar: c}).AllKnownBy(to) != all {
+			t.Errorf("all of %v known at %d: %v", reports, to, (&Table{calendar: c}).AllKnownBy(to))
 		}
 	})
 }

@@ -44,9 +44,9 @@ type Catalog struct {
 	otherEdition atomic.Pointer[Catalog]
 }
 
-// calendarsOf returns the calendars of a table. It returns none if this node lacks one of their
+// CalendarsOf returns the calendars of a table. It returns none if this node lacks one of their
 // zones, which the judgment of late data reports.
-func (c *Catalog) calendarsOf(slot int) tradingcalendar.Set {
+func (c *Catalog) CalendarsOf(slot int) tradingcalendar.Set {
 	c.calendars.Do(func() {
 		c.calendars.bySlot = make([]tradingcalendar.Set, len(c.tables))
 		for slot, t := range c.tables {

@@ -161,25 +161,6 @@ func (d *DaySearch) newestOf(number uint32, from int64) (int64, error) {
 	return date, d.History.Err()
 }
 
-// NewestDayOn returns a table's newest day for a query without options, on the day that begins at
-// the given time.
-func (r *Root) NewestDayOn(history *series.Reader, slot int, today int64) (int64, error) {
-	search := DaySearch{Root: r, History: history, Slot: slot, Filter: new(series.Filter), To: today + protocol.SecondsPerDay - 1}
-	r.DefaultTypes(slot, search.Filter)
-	return search.Find()
-}
-
-// MovesNewestDay reports whether a table's NewestDayOn may differ between r and a later root with
-// the same catalog. It is true if history that cannot be read would decide.
-func (r *Root) MovesNewestDay(next *Root, history *series.Reader, slot int, today int64) bool {
-	if r.Table(slot).SameReports(next.Table(slot)) {
-		return false
-	}
-	before, errBefore := r.NewestDayOn(history, slot, today)
-	after, errAfter := next.NewestDayOn(history, slot, today)
-	return before != after || errBefore != nil || errAfter != nil
-}
-
 // SameReports reports whether a later version of the table has the same reports, apart from the
 // values that ticks have replaced.
 func (t *Table) SameReports(later *Table) bool {

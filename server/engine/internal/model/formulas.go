@@ -13,7 +13,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/timespan"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
@@ -265,20 +264,6 @@ func (c *Catalog) operand(slot int, name string, formula func(slot, column int) 
 		return expr.Indicator{Column: column, Formula: compiled}, compiled != nil
 	}
 	return expr.Indicator{Column: column, Kind: expr.Kind(c.tables[slot].Indicators[column].Kind)}, true // both number the kinds alike
-}
-
-// Evaluation is some formulas of a table, and the moment at which a screen would see their values.
-type Evaluation struct {
-	Slot    int
-	Columns []int
-	At      protocol.Instant
-	Filter  series.Filter // the report types of the table, and known_at
-	// OthersKnown replaces known_at in all other tables, if it is given.
-	OthersKnown protocol.Instant
-	Today       int64      // a time; it counts only for dated formulas or zoned attributes, without At and known_at
-	Period      Period     // of the cross-section that reads the formulas
-	Shares      ShareBasis // of an adjusted history
-	Visibility
 }
 
 // Traits reports whether one of some formulas is Shared, and whether one is Dated.

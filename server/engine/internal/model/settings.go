@@ -47,11 +47,11 @@ func (b *Builder) finishDefaultTypes() {
 	b.next.defaults = d
 }
 
-// DefaultTypes gives a filter that names no report types those of the table, if it has any
+// DefaultTypes gives a choice that names no report types those of the table, if it has any
 // (docs/internals/spec/semantics.md, rule 28).
-func (r *Root) DefaultTypes(slot int, f *series.Filter) {
-	if all := r.defaults.bySlot; slot < len(all) && all[slot] != nil && f.Types == nil && !f.NoTypes {
-		f.Types, f.Ranked = all[slot], true
+func (r *Root) DefaultTypes(slot int, t *series.TypeChoice) {
+	if all := r.defaults.bySlot; slot < len(all) && all[slot] != nil && t.Types == nil && !t.NoTypes {
+		t.Types, t.Ranked = all[slot], true
 	}
 }
 

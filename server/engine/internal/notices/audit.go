@@ -104,7 +104,7 @@ func (a *Audit) Reset() {
 func (a *Audit) Begin(r *pit.Reader, q Query) {
 	a.reader, a.Query = r, q
 	if q.Memo != nil {
-		q.Memo.moveTo(&r.Point)
+		q.Memo.moveTo(r.Date())
 	}
 }
 
@@ -214,7 +214,7 @@ func (a *Audit) daily(slot int) bool {
 
 // inTable names a table other than the query's, after a noun.
 func (a *Audit) inTable(slot int) string {
-	if slot == a.reader.Own {
+	if slot == a.reader.Own() {
 		return ""
 	}
 	return fmt.Sprintf(" in table %q", a.reader.Root.Catalog().Table(slot).Name)

@@ -18,7 +18,7 @@ func nodeBehind(a *Audit) protocol.Notice { return delayNotice(a.Node) }
 
 // stoppedFeed finds a table that no longer follows its source.
 func stoppedFeed(a *Audit) protocol.Notice {
-	return feedNotice(a.reader.Root, a.reader.Own, &a.Query)
+	return feedNotice(a.reader.Root, a.reader.Own(), &a.Query)
 }
 
 func feedNotice(root *model.Root, own int, q *Query) protocol.Notice {
@@ -30,7 +30,7 @@ func feedNotice(root *model.Root, own int, q *Query) protocol.Notice {
 }
 
 // lateData finds a table that lacks expected data.
-func lateData(a *Audit) protocol.Notice { return lateNotice(a.reader.Root, a.reader.Own, &a.Query) }
+func lateData(a *Audit) protocol.Notice { return lateNotice(a.reader.Root, a.reader.Own(), &a.Query) }
 
 func lateNotice(root *model.Root, own int, q *Query) protocol.Notice {
 	if len(q.Late) == 0 {

@@ -33,5 +33,5 @@ func nothingFresh(a *Audit) protocol.Notice {
 		return protocol.Notice{}
 	}
 	return notice(protocol.NoticeStale, f.seen, "fresh leaves out every subject on %s, because the newest report is of %s; "+
-		"set at to that date, or import newer reports", pit.DayText(a.reader.Day), pit.DayText(pit.DayOf(f.newest)))
+		"set at to that date, or import newer reports", pit.DayText(a.reader.Day()), pit.DayText(pit.DayOf(f.newest)))
 }

@@ -137,7 +137,7 @@ func keyFault(a *Audit, use *expr.KeyUsage, key string) string {
 		return ""
 	}
 	return fmt.Sprintf("on %s, %.80q has no report%s; import its reports, or correct the key",
-		pit.DayText(a.reader.Day), key, a.inTable(use.Tables[0]))
+		pit.DayText(a.reader.Day()), key, a.inTable(use.Tables[0]))
 }
 
 // hasReport reports whether a subject has a visible report. It reads the series, which may be
@@ -175,7 +175,7 @@ func keyRowsOf(a *Audit, scope expr.Scope) *keyRows {
 	rows := &keyRows{reader: a.reader}
 	switch {
 	case a.Ranking: // its lists also have subjects without a report
-		for _, c := range a.Current(a.reader.Own, scope) {
+		for _, c := range a.Current(a.reader.Own(), scope) {
 			rows.numbers = append(rows.numbers, c.Number)
 		}
 	case a.Chunks != nil && len(a.Rows[scope]) > 0:

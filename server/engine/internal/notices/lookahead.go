@@ -10,7 +10,7 @@ import (
 // the date of a screen, that timestamp limits only report dates.
 func countDeclaredLater(a *Audit, use *expr.Usage, t *tableFindings) {
 	isPast := a.At.Given && pit.DayOf(a.At.Seconds) < pit.DayOf(a.Today)
-	if !a.Ranking || !isPast || a.reader.Known.Given || a.daily(use.Table) {
+	if !a.Ranking || !isPast || a.reader.HidesDeclarations() || a.daily(use.Table) {
 		return
 	}
 	for _, c := range a.Current(use.Table, expr.WholeUniverse) {

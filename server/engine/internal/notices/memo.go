@@ -1,6 +1,7 @@
 package notices
 
 import (
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -9,8 +10,8 @@ import (
 // Memo lets the audits of many dates share what they find out about a subject, so that most dates
 // read no series. Its zero value is empty. It is valid for one root and one query.
 type Memo struct {
-	at, known int64
-	tables    [][]*[model.ChunkRows]remembered // by slot and chunk
+	date   asof.Date
+	tables [][]*[model.ChunkRows]remembered // by slot and chunk
 }
 
 // remembered is what a Memo knows of one series.
@@ -38,16 +39,12 @@ const (
 // maxScanned bounds the reports that are read to learn for how long a report stays current.
 const maxScanned = 512
 
-// moveTo sets the date. What is remembered holds only while the dates ascend.
-func (m *Memo) moveTo(p *pit.Point) {
-	known := int64(series.Latest - 1)
-	if p.Known.Given {
-		known = p.Known.Seconds
-	}
-	if p.At.Seconds < m.at || known < m.known {
+// moveTo sets the date. What is remembered holds only while each date extends the previous date.
+func (m *Memo) moveTo(date asof.Date) {
+	if !date.Extends(m.date) {
 		m.tables = nil
 	}
-	m.at, m.known = p.At.Seconds, known
+	m.date = date
 }
 
 func (m *Memo) of(slot int, number uint32) *remembered {
@@ -70,9 +67,11 @@ func (m *Memo) addChunk(slot, chunk int) {
 
 // appendCurrent is pit.Table.AppendCurrent, with the exception that Audit.Current describes.
 func (m *Memo) appendCurrent(dst []pit.Current, d *pit.Table, numbers []uint32) []pit.Current {
+	// An untilKnown of series.Latest means for ever, also for a date without that limit.
+	known := min(m.date.Known, series.Latest-1)
 	for _, n := range numbers {
 		r := m.of(d.Slot, n)
-		if !r.found || m.at >= r.untilAt || m.known >= r.untilKnown {
+		if !r.found || m.date.At >= r.untilAt || known >= r.untilKnown {
 			r.found, r.reported, r.facts = true, false, [factCount]int8{}
 			r.untilAt, r.untilKnown = series.Latest, series.Latest
 			d.WithSeries(n, func(of series.Cursor) { m.search(r, d, of) })
@@ -86,7 +85,7 @@ func (m *Memo) appendCurrent(dst []pit.Current, d *pit.Table, numbers []uint32) 
 
 // search finds the current report of a series, and when another report becomes visible.
 func (m *Memo) search(r *remembered, d *pit.Table, of series.Cursor) {
-	first := of.Search(m.at)
+	first := of.Search(m.date.At)
 	row := of.NewestFrom(first, &d.Filter, d.From)
 	if r.reported = row >= 0 && !d.Empty; r.reported {
 		r.current = of.Report(row)
@@ -96,7 +95,7 @@ func (m *Memo) search(r *remembered, d *pit.Table, of series.Cursor) {
 		r.untilAt = sameTypeUntil(of, r.current)
 		return
 	case of.Len()-first > maxScanned:
-		r.untilAt = m.at
+		r.untilAt = m.date.At
 		return
 	case first > 0:
 		r.untilAt = of.Date(first - 1)

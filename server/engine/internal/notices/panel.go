@@ -35,7 +35,7 @@ func (p *Panel) Add(a *Audit) {
 	if p.days == nil {
 		p.days, p.emptied, p.byRule = map[int64]bool{}, map[int64]bool{}, make([]recurring, len(queryRules))
 	}
-	day := a.reader.Day
+	day := a.reader.Day()
 	p.days[day] = true
 	for i, r := range queryRules {
 		if n := r.apply(a, nil); n.Count > 0 {
@@ -46,7 +46,7 @@ func (p *Panel) Add(a *Audit) {
 		p.kept = true
 	} else if a.findings.seen > 0 {
 		p.emptied[day] = true
-		if newest := a.Cache.NewestDay(a.reader.Own); newest < a.FirstFresh {
+		if newest := a.Cache.NewestDay(a.reader.Own()); newest < a.FirstFresh {
 			p.ended = protocol.Some(newest)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model/modeltest"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
@@ -49,7 +50,7 @@ func inspect(t *testing.T, q notices.Query, subjects ...uint32) *notices.Audit {
 	q.Cache = noCache{newest: pit.DayOf(modeltest.Time(t, "2024-03-31").Seconds)}
 	r, a := new(pit.Reader), new(notices.Audit)
 	r.Start(t.Context(), market(t), new(series.Reader), nil)
-	r.MoveTo(pit.Point{At: q.At, Day: pit.DayOf(q.At.Seconds)})
+	r.MoveTo(asof.OfRanking(r.Root.Catalog(), 0, q.At, protocol.Instant{}, asof.Clock{Now: q.Now, Today: q.Today}))
 	for scope := range a.Subjects {
 		a.Subjects[scope] = subjects
 	}

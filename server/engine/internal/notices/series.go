@@ -70,7 +70,7 @@ func mayLackSeries(a *Audit, d *pit.Table, scope expr.Scope, halves []bool) []pi
 func alternatingYear(d *pit.Table, of series.Cursor, c pit.Current) (found []series.Report) {
 	const year = 350 * protocol.SecondsPerDay // without the same quarter of the previous one
 	rivals := false
-	all := series.Filter{HasKnown: d.Filter.HasKnown, Known: d.Filter.Known}
+	all := series.Filter{Knowledge: d.Filter.Knowledge}
 	for row := of.Search(c.Date); row < of.Len() && of.Date(row) > c.Date-year; row = of.After(row, &all) {
 		switch r, last := of.Report(row), len(found)-1; {
 		case !all.Passes(r):

@@ -79,7 +79,7 @@ func spanRemedy(a *Audit, d *pit.Table, flow *expr.SpanUsage, hasLongest bool) s
 		remedies = append(remedies, "use ttm("+flow.Name+") in a screen")
 	}
 	longest := rules.Longest()
-	if hasLongest && len(rules.Series) > 0 && (flow.Kind == expr.Flow || longest.Months == pit.YearMonths) && (d.Slot == a.reader.Own || rules.Monthly) {
+	if hasLongest && len(rules.Series) > 0 && (flow.Kind == expr.Flow || longest.Months == pit.YearMonths) && (d.Slot == a.reader.Own() || rules.Monthly) {
 		remedies = append(remedies, typesRemedy(a, d, longest.Type))
 	}
 	if len(remedies) == 0 {

@@ -16,7 +16,7 @@ import (
 // overdue and are not limited by the ranking's range.
 func ranksAnyAge(a *Audit, use *expr.Usage) bool {
 	_, expires := a.reader.Root.Catalog().OverdueAfter(use.Table)
-	return a.Ranking && use.Table == a.reader.Own && !a.Bounded && expires
+	return a.Ranking && use.Table == a.reader.Own() && !a.Bounded && expires
 }
 
 // findAges finds the days on which countStale depends.
@@ -35,8 +35,8 @@ func findAges(a *Audit, use *expr.Usage, t *tableFindings) {
 
 // staleLimit returns the limit of age of the ranking's table, and the day from which it counts.
 func staleLimit(a *Audit, t *tableFindings) (age expr.Span, day int64) {
-	age, _ = a.reader.Root.Catalog().OverdueAfter(a.reader.Own)
-	return age, min(a.reader.Day, t.newestDay)
+	age, _ = a.reader.Root.Catalog().OverdueAfter(a.reader.Own())
+	return age, min(a.reader.Day(), t.newestDay)
 }
 
 // countStale counts the overdue reports among the matches, if they affect the result.

@@ -94,7 +94,7 @@ func typesRemedy(a *Audit, d *pit.Table, types ...uint32) string {
 	for i, typ := range types {
 		names[i] = a.reader.Root.Types()[typ]
 	}
-	if d.Slot == a.reader.Own {
+	if d.Slot == a.reader.Own() {
 		return fmt.Sprintf("set report_types to %q", strings.Join(names, ","))
 	}
 	return fmt.Sprintf("make %q the default report types of that table", strings.Join(names, ","))

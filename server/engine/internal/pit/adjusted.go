@@ -15,14 +15,14 @@ import (
 // run's values must be at the start of values. It does nothing if splits do not apply to the
 // column.
 func (r *Reader) AdjustRun(run *series.Run, column int, values []float64) {
-	r.splits.adjustRange(r.Own, column, run.Cursor, run.Subject, int(run.From), values[:run.To-run.From])
+	r.splits.adjustRange(r.Own(), column, run.Cursor, run.Subject, int(run.From), values[:run.To-run.From])
 }
 
 // LastSplit returns the day of a subject's last split after one day and up to another, among the
 // splits that apply to the query's own table and were declared by known. Without such a split it
 // returns after.
 func (r *Reader) LastSplit(number uint32, after, through int64, known protocol.Instant) int64 {
-	slot, column, ok := r.Root.Catalog().Splits(r.Own)
+	slot, column, ok := r.Root.Catalog().Splits(r.Own())
 	if !ok || through <= after {
 		return after
 	}
@@ -40,7 +40,7 @@ func (b *Block) readAdjustedDaily(reports *Reports, adjustment *Adjustment, colu
 	b.readStored(reports, column, dst)
 	r := b.reader
 	rows := b.Members.And(reports.searched.Or(b.indexedBeforeSplits(reports, adjustment)))
-	queryDayStart := r.Day * protocol.SecondsPerDay
+	queryDayStart := r.Day() * protocol.SecondsPerDay
 	seesAllSplits := reports.table.seesAllSplits(adjustment.SplitSource)
 	for i := range rows.Rows {
 		report := reports.foundReport(i)
@@ -52,7 +52,7 @@ func (b *Block) readAdjustedDaily(reports *Reports, adjustment *Adjustment, colu
 		// table sees all splits, the split must also be dated by the current report, so only a
 		// value that was filed before the date of that report can change.
 		splitMayFollow := filed < queryDayStart && (!seesAllSplits || filed < report.Date)
-		if r.Shares.Given || splitMayFollow {
+		if r.Shares().Given || splitMayFollow {
 			dst[i] = r.splits.adjust(adjustment, b.Number(i), filed, dst[i])
 		}
 	}
@@ -63,18 +63,18 @@ func (b *Block) indexedBeforeSplits(reports *Reports, adjustment *Adjustment) ex
 	r := b.reader
 	// The index lists only this shard's ratios, and compares them with the date of a report.
 	borrowsRatios := r.Root.Partial(adjustment.Slot) && !r.Root.Partial(reports.table.Slot)
-	mayUndoSplits := r.Shares.Given || reports.table.Base.HasFirstCopy()
+	mayUndoSplits := r.Shares().Given || reports.table.Base.HasFirstCopy()
 	if !reports.section.Valid() || borrowsRatios || mayUndoSplits {
 		return reports.indexed
 	}
-	return reports.section.SplitAfter(&timeindex.Splits{Slot: adjustment.Slot, Column: adjustment.Column, To: EndOfDay(r.Day)})
+	return reports.section.SplitAfter(&timeindex.Splits{Slot: adjustment.Slot, Column: adjustment.Column, To: EndOfDay(r.Day())})
 }
 
 // seesAllSplits reports whether every split that applies to the query is a visible report of this
 // table. In that case no split is dated after a subject's current report, even if the query's day
 // is on a weekend.
 func (t *Table) seesAllSplits(ratios SplitSource) bool {
-	splitsKnown := t.reader.SplitsKnownIn(t.Slot)
+	splitsKnown := t.reader.SplitsIn(t.reader.Root, t.Slot).Known
 	if ratios.Slot != t.Slot || t.Filter.Types != nil {
 		return false
 	}
@@ -84,6 +84,6 @@ func (t *Table) seesAllSplits(ratios SplitSource) bool {
 	}
 	// Splits apply through the end of the query's day, so the table's dates must reach as far.
 	var throughQueryDay model.DateRange
-	err := t.Base.ResolveDates(&throughQueryDay, new(series.Filter), protocol.At(EndOfDay(t.reader.Day)), &protocol.Range{})
+	err := t.Base.ResolveDates(&throughQueryDay, new(series.Filter), protocol.At(EndOfDay(t.reader.Day())), &protocol.Range{})
 	return err == nil && throughQueryDay.To <= t.To
 }

@@ -1,6 +1,8 @@
 package pit
 
 import (
+	"encoding/binary"
+
 	"github.com/kamaitachi/kamaitachi/internal/base/daytext"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -21,6 +23,14 @@ func (r *Reader) UseAttributesOf(s *model.Selection) {
 
 // PastAttributes reports whether the reader returns the attributes of a day other than today.
 func (r *Reader) PastAttributes() bool { return r.pastAttributes }
+
+// AppendAttributesKey appends to the key of a cache as of which day the reader returns attributes.
+func (r *Reader) AppendAttributesKey(key []byte) []byte {
+	if !r.pastAttributes {
+		return append(key, 0)
+	}
+	return binary.AppendVarint(append(key, 1), r.attributesAt)
+}
 
 // Subject returns a subject with its attributes on the day of the query.
 func (r *Reader) Subject(number uint32) *protocol.Subject {
@@ -93,7 +103,7 @@ func listingDay(text string) float64 {
 func (b *Block) Values(a expr.Attribute, dst []float64) []float64 {
 	if a == expr.At {
 		for i := range dst {
-			dst[i] = float64(b.reader.Day)
+			dst[i] = float64(b.reader.Day())
 		}
 		return dst
 	}
@@ -106,7 +116,7 @@ func (b *Block) Values(a expr.Attribute, dst []float64) []float64 {
 		}
 		return dst
 	}
-	return b.Heads(b.reader.Own, a, dst)
+	return b.Heads(b.reader.Own(), a, dst)
 }
 
 // Texts implements expr.Source. It returns a textual attribute of each member, or of the member's
@@ -114,7 +124,7 @@ func (b *Block) Values(a expr.Attribute, dst []float64) []float64 {
 func (b *Block) Texts(a expr.Attribute, dst []string) []string {
 	if a == expr.ReportType || a == expr.Period {
 		var numbers [expr.BlockSize]float64
-		return Labels(b.reader.Root, a, b.Heads(b.reader.Own, a, numbers[:len(dst)]), dst)
+		return Labels(b.reader.Root, a, b.Heads(b.reader.Own(), a, numbers[:len(dst)]), dst)
 	}
 	for i := range dst {
 		dst[i] = ""

@@ -286,7 +286,7 @@ func (b *Block) AdjustedCurrent(table *Table, column int, dst []float64) []float
 		// No split applies if the subject's ratios end by the time of the filing. A subject without
 		// ratios on this shard may still have ratios that were borrowed from another shard.
 		splitMayFollow := ratioSummary.Reports == 0 || ratioSummary.Newest.Date > filed
-		if splitMayFollow || b.reader.Shares.Given {
+		if splitMayFollow || b.reader.Shares().Given {
 			dst[i] = b.reader.splits.adjust(&adjustment, n, filed, dst[i])
 		}
 	}
@@ -308,7 +308,7 @@ func (b *Block) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 			to:     series.Latest,
 			known:  series.Latest,
 			fixed:  true,
-			moment: moment{to: series.Latest, known: series.Latest, day: b.reader.Day},
+			moment: moment{to: series.Latest, known: series.Latest, day: b.reader.Day()},
 		})
 		for i := range b.Len {
 			r := stepRun{subject: b.Number(i), group: int32(i), length: 1}

@@ -6,6 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/spanname"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -34,14 +35,13 @@ type calendarCache struct {
 	labeledNear int
 }
 
-// visibleReports identifies the reports that are visible in one series: those of the subject with
-// the given number, in the table with the given slot, under the limits in the last three fields.
-// The zero value identifies nothing.
+// visibleReports identifies the reports that are visible in one subject's series of one table. The
+// zero value identifies nothing.
 type visibleReports struct {
-	valid           bool
-	number          uint32
-	slot            int
-	from, to, known int64
+	valid  bool
+	number uint32
+	slot   int
+	limits asof.Limits
 }
 
 // yearEnd is the month in which a fiscal year ends.
@@ -66,14 +66,7 @@ func (c *calendarCache) yearEndOf(table *Table, cursor series.Cursor, number uin
 	if month := c.root.SubjectAt(number, date).FiscalYearEnd; month != 0 {
 		return yearEnd{month: int(month)}
 	}
-	key := visibleReports{
-		valid:  true,
-		number: number,
-		slot:   table.Slot,
-		from:   table.From,
-		to:     table.To,
-		known:  table.Filter.Known,
-	}
+	key := visibleReports{valid: true, number: number, slot: table.Slot, limits: table.Limits()}
 	if key != c.inferredFor {
 		c.inferredFor, c.inferred = key, c.inferYearEnd(table, cursor)
 	}

@@ -23,8 +23,8 @@ func (s *Slider) Days(tile *Tile, track *Track, first, end int) *expr.Block {
 	block := s.Segment(tile, track, first, end)
 	if block != nil {
 		r := &s.reader
-		r.AgesFromDay = true
-		r.pastAttributes, r.attributesAt = true, r.Day*protocol.SecondsPerDay
+		r.Moment = r.AsRow()
+		r.pastAttributes, r.attributesAt = true, r.Day()*protocol.SecondsPerDay
 		s.days.stepBlock = &s.segment.block
 		block.Source = &s.days
 	}

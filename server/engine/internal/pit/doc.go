@@ -1,12 +1,12 @@
-// Package pit reads stored data at a point in time. Given the limits "at" and "known_at" and the
-// report types of a query, it finds each subject's current report, steps back from that report, and
+// Package pit reads stored data at a point in time. Given the moment (asof.Moment) and the report
+// types of a query, it finds each subject's current report, steps back from that report, and
 // adjusts the values for splits. docs/internals/spec/semantics.md and docs/reference/expressions.md
 // define the results.
 //
-// A Reader holds the point in time, and returns each Table as it is seen at that point. There are
-// three ways to read a table:
+// A Reader holds the moment, and returns each Table as it is seen at that moment. There are three
+// ways to read a table:
 //
-//   - A Block reads up to 256 subjects at the point, column by column. Block.Walk finds the steps
+//   - A Block reads up to 256 subjects at the moment, column by column. Block.Walk finds the steps
 //     of a function over time, such as a moving average.
 //   - A Tile finds one subject's current reports at many dates, and a Slider reads those reports as
 //     one block of steps.
@@ -57,7 +57,7 @@
 //
 // # Reading order
 //
-//   - The point and its tables: reader.go, table.go, rules.go.
+//   - The moment and its tables: reader.go, table.go, rules.go.
 //   - Current reports: block.go, reports.go, indexed.go (the time index), attributes.go.
 //   - Derived values: splits.go and adjusted.go (splits), calendar.go and flows.go (fiscal
 //     periods).

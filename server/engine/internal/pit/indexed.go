@@ -181,19 +181,20 @@ func (b *Block) Recall(
 		if !adjusted {
 			continue
 		}
-		// Point.Shares may require undoing later splits, which the cached results do not do.
-		if r.Shares.Given {
+		// Moment.Shares may require undoing later splits, which the cached results do not do.
+		if r.Shares().Given {
 			return false
 		}
 		function.Adjusted = true
+		limits := r.SplitsIn(r.Root, adjustment.Slot)
 		function.Splits = timeindex.Splits{
 			Slot:   adjustment.Slot,
 			Column: adjustment.Column,
-			To:     EndOfDay(r.Day),
+			To:     EndOfDay(limits.Day),
 			Known:  series.Latest,
 		}
-		if known := r.SplitsKnownIn(adjustment.Slot); known.Given {
-			function.Splits.Known = known.Seconds
+		if limits.Known.Given {
+			function.Splits.Known = limits.Known.Seconds
 		}
 	}
 	return section.Recall(call, &function, wanted, dst)

@@ -20,7 +20,7 @@ type NewestDays interface {
 // not dated after the query's day.
 func (t *Table) DaySearch() model.DaySearch {
 	r := t.reader
-	return model.DaySearch{Root: r.Root, History: r.history, Slot: t.Slot, Filter: &t.Filter, To: min(t.To, EndOfDay(r.Day))}
+	return r.DaySearch(r.Root, r.history, t.Slot, &t.Filter, t.To)
 }
 
 // NewestDay returns the day of that report. It is before all reports if there is no such report.
@@ -33,11 +33,11 @@ func (t *Table) NewestDay() int64 {
 
 // FirstCurrentDay returns the day of the earliest report that is not overdue for a read at the
 // query's date. age must be limited.
-func (r *Reader) FirstCurrentDay(age expr.Age) int64 { return r.firstCurrentDay(age, r.Day) }
+func (r *Reader) FirstCurrentDay(age expr.Age) int64 { return r.firstCurrentDay(age, r.Day()) }
 
 // firstCurrentDay is FirstCurrentDay for a row of the given day, which may be a step.
 func (r *Reader) firstCurrentDay(age expr.Age, day int64) int64 {
-	if age.Own != expr.NoTable && !r.AgesFromDay {
+	if age.Own != expr.NoTable && !r.AgesFromDay() {
 		// The own table usually has a report of the query's day, and no newest day is later.
 		if newest := r.Table(age.Own).NewestDay(); newest < day {
 			day = max(newest, r.Table(age.Table).NewestDay())
@@ -55,7 +55,7 @@ func (r *Reader) firstCurrentDay(age expr.Age, day int64) int64 {
 func (r *Reader) FirstDayAt(at *expr.Place) (day int64, limited bool) {
 	switch {
 	case at.Within.N > 0:
-		return at.Within.Start(r.Day), true
+		return at.Within.Start(r.Day()), true
 	case at.Age.Limited:
 		return r.FirstCurrentDay(at.Age), true
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -31,7 +31,7 @@ type PeriodStep struct {
 // Period returns the period that the step's cross-section compares. The period does not extend
 // beyond the time until. The second result is the last second of the step's calendar month or
 // quarter.
-func (p PeriodStep) Period(monthly bool, until int64) (model.Period, int64) {
+func (p PeriodStep) Period(monthly bool, until int64) (asof.Period, int64) {
 	periods := int64(1)
 	if p.annual {
 		periods = quartersPerYear
@@ -43,7 +43,7 @@ func (p PeriodStep) Period(monthly bool, until int64) (model.Period, int64) {
 		lastDay = min(lastDay, int64(p.Day+p.daysToNext-1))
 	}
 	until = min(until, EndOfDay(lastDay), protocol.MaxTime)
-	period := model.Period{Given: true, Monthly: monthly, First: firstDay, Until: until}
+	period := asof.Period{Given: true, Monthly: monthly, First: firstDay, Until: until}
 	return period, max(EndOfDay(calendarEnd), protocol.MinTime)
 }
 

@@ -16,14 +16,14 @@ import (
 // table of the innermost walk, limited to the dates from the subject's oldest step to its newest
 // step.
 //
-// For a query at many dates, firstDate is the first of these dates, and the reader's point is the
+// For a query at many dates, firstDate is the first of these dates, and the reader's moment is the
 // last date.
 func (r *Reader) Reached(number uint32, walks []expr.Walk, firstDate protocol.Instant) Table {
 	// A walk normally begins at the current report, which is the newest visible report up to the
 	// end of time. A walk with expr.Walk.Last counts from the day of the query instead.
 	reached := reachedDays{first: DayOf(protocol.MaxTime), last: DayOf(protocol.MaxTime)}
 	if walks[0].Last.N > 0 {
-		reached.first, reached.last = r.Day, r.Day
+		reached.first, reached.last = r.Day(), r.Day()
 	}
 	if firstDate.Given {
 		reached.first = DayOf(firstDate.Seconds)

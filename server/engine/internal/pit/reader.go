@@ -8,48 +8,16 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
-	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
-// This file holds the Reader, which carries the state of one query: the root, the point in time,
-// the first error, and the tables that the query has opened. Reader.Table turns the point into the
-// limits of one table. The interfaces Views, Sections and Ends are implemented by the callers,
+// This file holds the Reader, which carries the state of one query: the root, the moment, the
+// first error, and the tables that the query has opened. Reader.Table opens a table under the limits
+// of the moment. The interfaces Views, Sections and Ends are implemented by the callers,
 // which own the caches that this package knows nothing of.
-
-// Point is the point in time at which a query reads.
-type Point struct {
-	// At is the latest report date that the query sees.
-	At protocol.Instant
-	// Known is the latest declare date that the query sees.
-	Known protocol.Instant
-	// Day is the day of the query, in days since 1970-01-01. Splits apply up to this day, and the
-	// ages of reports are measured from it.
-	Day int64
-
-	// Own is the slot of the query's own table, which is the table that the request names. It is
-	// negative if the query has no such table.
-	Own int
-	// OwnKnown replaces Known for the own table; see KnownIn. It differs from Known only when the
-	// history of a formula is computed, and is then the later time.
-	OwnKnown protocol.Instant
-	// Types lists the report types to read from the own table. If it is empty, the table's default
-	// types apply.
-	Types []string
-
-	// Period is set when the query computes a cross-section of a monthly or quarterly table (see
-	// periods.go). A monthly period replaces At in the monthly tables, and a quarterly period
-	// replaces At in the quarterly tables.
-	Period model.Period
-
-	// Shares, if given, replaces Day and Known in the adjustment for splits. A value that was filed
-	// after Shares.Day is converted back to the shares of that day.
-	Shares model.ShareBasis
-
-	model.Visibility
-}
 
 // Views supplies snapshots of tables at a past point in time. Such a snapshot holds the current
 // reports, which saves a search in each series. It is unrelated to stepView.
@@ -84,8 +52,8 @@ type Work struct {
 // Reader reads one root for one query. Call Start, then MoveTo for each date, and then End. A
 // Reader must not be copied after Start.
 type Reader struct {
-	// Point is set by MoveTo.
-	Point
+	// Moment is set by MoveTo.
+	asof.Moment
 	Root *model.Root
 	// Query accounts for the memory of the query. It may be nil.
 	Query *running.Query
@@ -107,7 +75,9 @@ type Reader struct {
 	pastAttributes bool
 	attributesAt   int64
 
-	// tables holds the tables that were opened at the current point.
+	// typeNames is set by ChooseTypes.
+	typeNames []string
+	// tables holds the tables that were opened at the current moment.
 	tables    []*Table
 	index     timeindex.Reader
 	calendars calendarCache
@@ -125,13 +95,18 @@ func (r *Reader) Start(ctx context.Context, root *model.Root, history *series.Re
 	r.splits.reader = r
 }
 
-// MoveTo sets the point in time, and clears the error. Tables of the previous point become invalid.
-func (r *Reader) MoveTo(p Point) {
-	r.Point = p
+// MoveTo sets the moment, and clears the error. Tables of the previous moment become invalid.
+func (r *Reader) MoveTo(m asof.Moment) {
+	r.Moment = m
+	r.typeNames = nil
 	r.err = nil
 	r.closeTables()
 	r.index.Forget()
 }
+
+// ChooseTypes names the report types to read from the query's own table. If there are none, the
+// table's default types apply. It must directly follow MoveTo.
+func (r *Reader) ChooseTypes(names []string) { r.typeNames = names }
 
 // closeTables empties the open tables, and keeps their memory for addTable.
 func (r *Reader) closeTables() {
@@ -144,7 +119,7 @@ func (r *Reader) closeTables() {
 // End releases the root, and returns the work since Start.
 func (r *Reader) End() Work {
 	work := r.work
-	r.MoveTo(Point{})
+	r.MoveTo(asof.Moment{})
 	r.ctx, r.Query, r.Sections, r.Ends, r.NewestDays = nil, nil, nil, nil, nil
 	r.Root, r.history, r.views = nil, nil, nil
 	r.pastAttributes = false
@@ -183,48 +158,26 @@ func (r *Reader) Proceed() bool {
 	return r.err == nil
 }
 
-// KnownIn returns the time by which the reports of a table must have been declared.
-func (p *Point) KnownIn(slot int) protocol.Instant {
-	if slot == p.Own {
-		return p.OwnKnown
-	}
-	return p.Known
-}
-
-// Limit returns the limit on the report dates of a table. It also narrows f, which must have the
-// table's limit on declare dates.
-func (p *Point) Limit(rt *model.Root, slot int, f *series.Filter) protocol.Instant {
-	return p.Narrow(rt, slot, p.Period.Limit(rt.Catalog(), slot, p.At), f)
-}
-
-// splitLimits returns the last day on which splits apply, and the time by which the splits in the
-// given table must have been declared.
-func (r *Reader) splitLimits(slot int) (day int64, known protocol.Instant) {
-	if r.Shares.Given {
-		return r.Shares.Day, r.Shares.Known
-	}
-	return r.Day, r.SplitsKnownIn(slot)
-}
-
-// SplitsKnownIn is KnownIn for the split ratios of a table.
-func (r *Reader) SplitsKnownIn(slot int) protocol.Instant {
-	return r.SplitsKnown(r.Root.Catalog(), slot, r.KnownIn(slot))
-}
-
-// Table returns the table in a slot as it is seen at the reader's point.
+// Table returns the table in a slot as it is seen at the reader's moment.
 func (r *Reader) Table(slot int) *Table {
 	for _, t := range r.tables {
 		if t.Slot == slot {
 			return t
 		}
 	}
-	t := r.addTable(slot, series.Filter{HasKnown: r.Known.Given, Known: r.Known.Seconds})
-	if slot == r.Own {
-		chooseTypes(r.Root, r.Types, &t.Filter)
+	return r.openTable(slot)
+}
+
+// openTable adds a table under the limits of the moment.
+func (r *Reader) openTable(slot int) *Table {
+	var types series.TypeChoice
+	if slot == r.Own() {
+		types = findTypes(r.Root, r.typeNames)
 	}
-	r.Root.DefaultTypes(slot, &t.Filter)
-	at := r.Limit(r.Root, slot, &t.Filter)
-	err := t.Base.ResolveDates(&t.DateRange, &t.Filter, at, &protocol.Range{})
+	r.Root.DefaultTypes(slot, &types)
+	limits, err := r.In(r.Root, slot)
+	filter, dates := limits.Select(types)
+	t := r.addTable(slot, filter, dates)
 	switch {
 	case err != nil:
 		// The error is recorded below.
@@ -242,43 +195,42 @@ func (r *Reader) Table(slot int) *Table {
 }
 
 // OwnTable returns the query's own table.
-func (r *Reader) OwnTable() *Table { return r.Table(r.Own) }
+func (r *Reader) OwnTable() *Table { return r.Table(r.Own()) }
 
 // SelectOwn sets the filter and the dates of the query's own table, instead of deriving them from
-// the point. Rankings and formulas use it, because they have resolved both already. It must
-// directly follow MoveTo.
+// the moment. Rankings and formulas use it, because they have resolved their report types already.
+// It must directly follow MoveTo.
 func (r *Reader) SelectOwn(filter series.Filter, dates model.DateRange) {
-	t := r.addTable(r.Own, filter)
-	t.DateRange = dates
+	t := r.addTable(r.Own(), filter, dates)
 	if t.Newest {
 		t.Shown = t.Base
 	}
 }
 
-// addTable adds a table whose range of dates is not set yet. It reuses a Table of an earlier point
-// if it can.
-func (r *Reader) addTable(slot int, filter series.Filter) *Table {
+// addTable adds a table. It reuses a Table of an earlier moment if it can.
+func (r *Reader) addTable(slot int, filter series.Filter, dates model.DateRange) *Table {
 	n := len(r.tables)
 	r.tables = slices.Grow(r.tables, 1)[:n+1]
 	if r.tables[n] == nil {
 		r.tables[n] = new(Table)
 	}
-	*r.tables[n] = Table{reader: r, Slot: slot, Base: r.Root.Table(slot), Filter: filter}
+	*r.tables[n] = Table{reader: r, Slot: slot, Base: r.Root.Table(slot), Filter: filter, DateRange: dates}
 	return r.tables[n]
 }
 
-// chooseTypes restricts a filter to the named report types. An empty list of names leaves the
-// filter open. If none of the names exists, the filter accepts no report.
-func chooseTypes(root *model.Root, names []string, f *series.Filter) {
+// findTypes returns the choice of the named report types. An empty list of names chooses all. If
+// none of the names exists, the choice accepts no report.
+func findTypes(root *model.Root, names []string) (t series.TypeChoice) {
 	for _, name := range names {
 		if n, ok := root.FindType(name); ok {
-			f.Types = append(f.Types, n)
+			t.Types = append(t.Types, n)
 		}
 	}
 	// Equal sets of types must give equal slices, so that they share cached columns.
-	slices.Sort(f.Types)
-	f.Types = slices.Compact(f.Types)
-	f.NoTypes = len(names) > 0 && len(f.Types) == 0
+	slices.Sort(t.Types)
+	t.Types = slices.Compact(t.Types)
+	t.NoTypes = len(names) > 0 && len(t.Types) == 0
+	return t
 }
 
 // openSeries returns a cursor on a subject's series in a table, which the caller must release. If

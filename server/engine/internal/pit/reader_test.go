@@ -1,7 +1,6 @@
 package pit_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model/modeltest"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -57,16 +57,29 @@ func market(t *testing.T) *model.Root {
 			}})
 }
 
-// point returns a point for the table filings. Its day is at, or else after all reports.
-func point(t *testing.T, at, known string, types ...string) pit.Point {
-	return pit.Point{At: modeltest.Time(t, at), Known: modeltest.Time(t, known), OwnKnown: modeltest.Time(t, known), Types: types,
-		Day: pit.DayOf(modeltest.Time(t, cmp.Or(at, "2025-01-01")).Seconds)}
+// point is the moment and the report types of a query on the table filings.
+type point struct {
+	moment asof.Moment
+	types  []string
 }
 
-func start(t *testing.T, p pit.Point) *pit.Reader {
+// pointAt returns a point with exactly these limits. Today is after all reports.
+func pointAt(t *testing.T, at, known protocol.Instant, types ...string) point {
+	today := modeltest.Time(t, "2025-01-01").Seconds
+	m := asof.OfRanking(market(t).Catalog(), filings, at, known, asof.Clock{Now: today, Today: today})
+	return point{m, types}
+}
+
+// on is pointAt for the starts of days.
+func on(t *testing.T, at, known string, types ...string) point {
+	return pointAt(t, modeltest.Time(t, at), modeltest.Time(t, known), types...)
+}
+
+func start(t *testing.T, p point) *pit.Reader {
 	r := new(pit.Reader)
 	r.Start(t.Context(), market(t), new(series.Reader), nil)
-	r.MoveTo(p)
+	r.MoveTo(p.moment)
+	r.ChooseTypes(p.types)
 	t.Cleanup(func() {
 		if err := r.Failure(); err != nil {
 			t.Error(err)
@@ -85,28 +98,28 @@ func block(r *pit.Reader, chunk int) *pit.Block {
 func TestValuesOfCurrentReports(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		point  pit.Point
+		point  point
 		place  expr.Place
 		column int
 		want   string
 	}{
-		{"newest", point(t, "", ""), expr.Place{}, sales, "[50 9 NaN]"},
-		{"before all reports", point(t, "2023-03-30", ""), expr.Place{}, sales, "[NaN NaN NaN]"},
-		{"restated", point(t, "2023-12-31", ""), expr.Place{}, sales, "[90 9 NaN]"},
-		{"as first declared", point(t, "2023-12-31", "2024-02-20"), expr.Place{}, sales, "[100 9 NaN]"},
-		{"not yet declared", point(t, "2023-12-31", "2024-02-19"), expr.Place{}, sales, "[60 9 NaN]"},
-		{"one type", point(t, "", "", "Q"), expr.Place{}, sales, "[50 5 NaN]"},
-		{"unknown type", point(t, "", "", "X"), expr.Place{}, sales, "[NaN NaN NaN]"},
-		{"types do not limit other tables", point(t, "", "", "Q"), expr.Place{Table: prices, Other: true}, closing, "[24 9 NaN]"},
-		{"within", point(t, "2024-04-30", ""), expr.Place{Other: true, Within: expr.Span{N: 60, Unit: 'd'}}, sales, "[50 NaN NaN]"},
-		{"earlier period", point(t, "", "", "Q"), expr.Place{Earlier: 6}, sales, "[60 3 NaN]"},
-		{"quarter by fiscal year", point(t, "2023-09-30", ""), expr.Place{Flow: expr.SingleQuarter}, sales, "[30 5 NaN]"},
-		{"trailing year", point(t, "", ""), expr.Place{Flow: expr.TrailingYear}, sales, "[130 NaN NaN]"},
-		{"trailing year as known", point(t, "", "2024-05-01"), expr.Place{Flow: expr.TrailingYear}, sales, "[140 NaN NaN]"},
-		{"before a split", point(t, "2024-06-04", ""), expr.Place{}, eps, "[12 1 NaN]"},
-		{"per share after a split", point(t, "2024-06-05", ""), expr.Place{}, eps, "[6 1 NaN]"},
-		{"shares after a split", point(t, "2024-06-05", ""), expr.Place{}, shares, "[200 10 NaN]"},
-		{"split not yet known", point(t, "2024-06-05", "2024-06-04"), expr.Place{}, eps, "[12 1 NaN]"},
+		{"newest", on(t, "", ""), expr.Place{}, sales, "[50 9 NaN]"},
+		{"before all reports", on(t, "2023-03-30", ""), expr.Place{}, sales, "[NaN NaN NaN]"},
+		{"restated", on(t, "2023-12-31", ""), expr.Place{}, sales, "[90 9 NaN]"},
+		{"as first declared", on(t, "2023-12-31", "2024-02-20"), expr.Place{}, sales, "[100 9 NaN]"},
+		{"not yet declared", on(t, "2023-12-31", "2024-02-19"), expr.Place{}, sales, "[60 9 NaN]"},
+		{"one type", on(t, "", "", "Q"), expr.Place{}, sales, "[50 5 NaN]"},
+		{"unknown type", on(t, "", "", "X"), expr.Place{}, sales, "[NaN NaN NaN]"},
+		{"types do not limit other tables", on(t, "", "", "Q"), expr.Place{Table: prices, Other: true}, closing, "[24 9 NaN]"},
+		{"within", on(t, "2024-04-30", ""), expr.Place{Other: true, Within: expr.Span{N: 60, Unit: 'd'}}, sales, "[50 NaN NaN]"},
+		{"earlier period", on(t, "", "", "Q"), expr.Place{Earlier: 6}, sales, "[60 3 NaN]"},
+		{"quarter by fiscal year", on(t, "2023-09-30", ""), expr.Place{Flow: expr.SingleQuarter}, sales, "[30 5 NaN]"},
+		{"trailing year", on(t, "", ""), expr.Place{Flow: expr.TrailingYear}, sales, "[130 NaN NaN]"},
+		{"trailing year as known", on(t, "", "2024-05-01"), expr.Place{Flow: expr.TrailingYear}, sales, "[140 NaN NaN]"},
+		{"before a split", on(t, "2024-06-04", ""), expr.Place{}, eps, "[12 1 NaN]"},
+		{"per share after a split", on(t, "2024-06-05", ""), expr.Place{}, eps, "[6 1 NaN]"},
+		{"shares after a split", on(t, "2024-06-05", ""), expr.Place{}, shares, "[200 10 NaN]"},
+		{"split not yet known", on(t, "2024-06-05", "2024-06-04"), expr.Place{}, eps, "[12 1 NaN]"},
 	} {
 		for _, chunk := range []int{-1, 0} {
 			b := block(start(t, c.point), chunk)
@@ -118,7 +131,7 @@ func TestValuesOfCurrentReports(t *testing.T) {
 }
 
 func TestSubjectsWithoutAVisibleReportAreLeftOut(t *testing.T) {
-	r := start(t, point(t, "", "2023-04-25"))
+	r := start(t, on(t, "", "2023-04-25"))
 	b := block(r, 0)
 	b.KeepReported(filings)
 	if got := b.AppendNumbers(nil, b.Members); !slices.Equal(got, []uint32{0}) {
@@ -148,17 +161,17 @@ func TestSteps(t *testing.T) {
 	days := expr.Walk{Kind: expr.Counted, Table: prices, Reports: 1, Count: 4}
 	for _, c := range []struct {
 		name  string
-		point pit.Point
+		point point
 		walk  expr.Walk
 		want  string
 	}{
-		{"quarters stay in one type", point(t, "", ""), quarters, "[[50 90 60] [9 NaN NaN] []]"},
-		{"quarters as known, with a gap", point(t, "", "2024-05-01", "Q"), quarters, "[[50 100 60] [5 NaN 3] []]"},
-		{"fiscal year", point(t, "", ""), expr.Walk{Kind: expr.FiscalYear}, "[[90] [] []]"},
-		{"days before a split", point(t, "2024-06-04", "2024-06-04"), days, "[[44 42 40] [8 7] []]"},
-		{"days across a split", point(t, "2024-06-06", "2024-06-06"), days, "[[24 23 22 21] [9 8 7] []]"},
-		{"a price restated after the split", point(t, "", ""), days, "[[24 23 22 25] [9 8 7] []]"},
-		{"ahead, in the shares of the day", point(t, "2024-06-04", "2024-06-04"), expr.Walk{Kind: expr.Ahead, Table: prices, Reports: 1}, "[[46] [9] []]"},
+		{"quarters stay in one type", on(t, "", ""), quarters, "[[50 90 60] [9 NaN NaN] []]"},
+		{"quarters as known, with a gap", on(t, "", "2024-05-01", "Q"), quarters, "[[50 100 60] [5 NaN 3] []]"},
+		{"fiscal year", on(t, "", ""), expr.Walk{Kind: expr.FiscalYear}, "[[90] [] []]"},
+		{"days before a split", on(t, "2024-06-04", "2024-06-04"), days, "[[44 42 40] [8 7] []]"},
+		{"days across a split", on(t, "2024-06-06", "2024-06-06"), days, "[[24 23 22 21] [9 8 7] []]"},
+		{"a price restated after the split", on(t, "", ""), days, "[[24 23 22 25] [9 8 7] []]"},
+		{"ahead, in the shares of the day", on(t, "2024-06-04", "2024-06-04"), expr.Walk{Kind: expr.Ahead, Table: prices, Reports: 1}, "[[46] [9] []]"},
 	} {
 		if got := fmt.Sprint(windows(block(start(t, c.point), -1), 3, &c.walk)); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
@@ -181,13 +194,13 @@ func TestTheFirstErrorStaysUntilTheNextPoint(t *testing.T) {
 	var r pit.Reader
 	var views failingViews
 	r.Start(ctx, market(t), new(series.Reader), &views)
-	r.MoveTo(point(t, "2023-09-30", ""))
+	r.MoveTo(on(t, "2023-09-30", "").moment)
 	r.OwnTable().WithSeries(0, func(series.Cursor) { t.Error("a series was read after the error") })
 	cancel()
 	if r.Proceed() || !errors.Is(r.Failure(), errNoView) {
 		t.Errorf("after a failed view: %v", r.Failure())
 	}
-	r.MoveTo(point(t, "", ""))
+	r.MoveTo(on(t, "", "").moment)
 	if r.OwnTable().Shown == nil || views.calls != 1 {
 		t.Errorf("the newest reports need no view, but there were %d calls", views.calls)
 	}
@@ -197,28 +210,28 @@ func TestTheFirstErrorStaysUntilTheNextPoint(t *testing.T) {
 }
 
 func TestAReusedReaderForgetsThePreviousRoot(t *testing.T) {
-	r := start(t, point(t, "", ""))
+	r := start(t, on(t, "", ""))
 	block(r, -1).Numbers(expr.Place{}, eps, make([]float64, 3))
 	r.End()
 	r.Start(t.Context(), modeltest.Root(t, []protocol.Subject{{Key: "a"}, {Key: "b"}, {Key: "c"}}, modeltest.Table{
 		Table:   protocol.Table{Name: "t", Splits: "t.split", Indicators: []protocol.Indicator{{ID: "split"}, {ID: "eps", PerShare: true}}},
 		Reports: []string{"a 2023-12-31 - Q 1 12", "a 2024-03-31 - Q 3 5"},
 	}), new(series.Reader), nil)
-	r.MoveTo(point(t, "", ""))
+	r.MoveTo(on(t, "", "").moment)
 	if got := block(r, -1).Numbers(expr.Place{Earlier: 3}, eps, make([]float64, 3)); got[0] != 4 {
 		t.Errorf("got %v, want 12 / 3", got[0])
 	}
 }
 
 func TestAWarmReadDoesNotAllocate(t *testing.T) {
-	rt, p, history := market(t), point(t, "2024-06-05", "2024-05-01"), new(series.Reader)
+	rt, p, history := market(t), on(t, "2024-06-05", "2024-05-01"), new(series.Reader)
 	walk, dst := expr.Walk{Kind: expr.Counted, Months: 3, Count: 3}, make([]float64, model.ChunkRows)
 	var r pit.Reader
 	var work pit.Work
 	b := pit.Block{Members: expr.FirstBits(3)}
 	allocations := testing.AllocsPerRun(10, func() {
 		r.Start(t.Context(), rt, history, nil)
-		r.MoveTo(p)
+		r.MoveTo(p.moment)
 		b.Begin(&r, 0, nil)
 		b.Numbers(expr.Place{}, eps, dst)
 		b.Numbers(expr.Place{Flow: expr.TrailingYear}, sales, dst)

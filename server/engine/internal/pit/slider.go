@@ -2,8 +2,7 @@ package pit
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 )
 
 // This file lets a query at many dates evaluate a function over time once for all dates. For
@@ -30,7 +29,7 @@ type Slider struct {
 // limits, or negative if there is no such table.
 func (s *Slider) Start(source *Reader, ownSlot int) {
 	s.reader.Start(source.ctx, source.Root, source.history, nil)
-	s.reader.MoveTo(Point{Own: ownSlot, Shares: source.Shares})
+	s.reader.MoveTo(asof.Unlimited(ownSlot, source.Shares()))
 	s.reader.Sections, s.reader.Ends = source.Sections, source.Ends
 }
 
@@ -54,8 +53,7 @@ func (s *Slider) AddTable(source *Reader, slot int) {
 			return
 		}
 	}
-	added := s.reader.addTable(slot, unlimited.Filter)
-	added.DateRange = unlimited.DateRange
+	s.reader.addTable(slot, unlimited.Filter, unlimited.DateRange)
 }
 
 // Segment returns a block whose rows are the reports that are current at the dates [first, end) of
@@ -65,12 +63,8 @@ func (s *Slider) AddTable(source *Reader, slot int) {
 func (s *Slider) Segment(tile *Tile, track *Track, first, end int) *expr.Block {
 	r := &s.reader
 	last := &tile.dates[end-1]
-	// Splits and cross-sections take their limits from the reader's point.
-	r.At = protocol.At(last.At)
-	r.Day = DayOf(last.At)
-	r.Lagged = last.Lagged
-	r.Known = protocol.Instant{Seconds: last.Known, Given: last.Known != series.Latest}
-	r.OwnKnown = protocol.Instant{Seconds: last.OwnKnown, Given: last.OwnKnown != series.Latest}
+	// Splits and cross-sections take their limits from the reader's moment. The tables stay open.
+	r.Moment = r.AtDate(last)
 	s.segment.reset(r, r.Table(track.slot))
 	s.segment.views = append(s.segment.views, stepView{to: last.At, known: track.knownAt(last)})
 	// Dates are ordered oldest first, and reports newest first. The last date therefore has the

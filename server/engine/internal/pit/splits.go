@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
@@ -24,7 +25,7 @@ import (
 // then undone (undoLaterSplits). That happens in three cases:
 //
 //   - The function ahead reads a report of the future.
-//   - Point.Shares asks for the shares of a day before the filing.
+//   - Moment.Shares asks for the shares of a day before the filing.
 //   - The report is a backdated first copy. A feed whose values have no dates stores the first copy
 //     that it fetches twice: on the day of the copy, and at model.FirstCopyDate, so that queries at
 //     earlier dates have values too. Both reports refer to the shares of the day of the copy.
@@ -98,14 +99,12 @@ type unsplitRows struct {
 	rows   expr.Bits
 }
 
-// splitKey identifies the splits of a subject that a query sees: the field day limits their dates,
-// and the field known limits their declare dates. The zero value identifies nothing.
+// splitKey identifies the splits of a subject that a query sees. The zero value identifies nothing.
 type splitKey struct {
 	valid  bool
 	source SplitSource
 	number uint32
-	day    int64
-	known  protocol.Instant
+	limits asof.Splits
 }
 
 // split is one split of a subject. day is the first day of the new shares, and factor is the
@@ -122,11 +121,10 @@ func (s *splitCache) end() { s.resolved, s.key, s.unsplit = false, splitKey{}, u
 // first. The result may also include earlier splits that are already cached. It scans no further
 // back than the given day.
 func (s *splitCache) splitsAfter(source SplitSource, number uint32, day int64) []split {
-	queryDay, known := s.reader.splitLimits(source.Slot)
-	key := splitKey{valid: true, source: source, number: number, day: queryDay, known: known}
+	key := splitKey{valid: true, source: source, number: number, limits: s.reader.SplitsIn(s.reader.Root, source.Slot)}
 	if key != s.key {
 		s.key = key
-		s.completeAfterDay = queryDay
+		s.completeAfterDay = key.limits.Day
 		s.list = s.list[:0]
 	}
 	if day >= s.completeAfterDay || s.reader.err != nil {
@@ -162,7 +160,7 @@ func hasColumn(cursor series.Cursor, column int) bool { return cursor.Shape().In
 // scan appends to s.list the splits at the positions [first, end) of a series, at most one for each
 // day.
 func (s *splitCache) scan(cursor series.Cursor, first, end int) {
-	filter := series.Filter{HasKnown: s.key.known.Given, Known: s.key.known.Seconds}
+	filter := series.Filter{Knowledge: series.KnownBy(s.key.limits.Known)}
 	// Each iteration reads one buffer of ratios. SkipUnsplit skips compressed blocks that have no
 	// split, and SkipVersions skips declarations that are hidden or superseded.
 	for ; first < end; first = cursor.SkipVersions(first+len(s.ratios), &filter) {
@@ -238,11 +236,11 @@ func (s *splitCache) adjust(adjustment *Adjustment, number uint32, filedTime int
 	}
 	// First undo any splits between the query's day and a later filing. These splits are already
 	// part of a first copy, whether or not the query knows of them, so no declare date limits them.
-	// With Point.Shares, only the splits that Shares.Known admits are undone.
+	// With Moment.Shares, only the splits that Shares.Known admits are undone.
 	if filedTime == model.FirstCopyDate {
 		filedTime = s.firstCopyTime(adjustment, number)
 		x = s.undoLaterSplits(adjustment, number, filedTime, anyDeclareDate, x)
-	} else if shares := &s.reader.Shares; shares.Given {
+	} else if shares := s.reader.Shares(); shares.Given {
 		x = s.undoLaterSplits(adjustment, number, filedTime, shares.Known, x)
 	}
 	// Then apply the splits between the filing and the query's day. The factor of the oldest of
@@ -297,7 +295,7 @@ func (s *splitCache) adjustRange(slot, column int, cursor series.Cursor, number 
 // and none is dated after Shares.Day. The oldest report may still be a first copy or inherit a
 // value, which adjustRegular handles separately.
 func (s *splitCache) filedInOrder(cursor series.Cursor, first, end int) bool {
-	shares := &s.reader.Shares
+	shares := s.reader.Shares()
 	return cursor.Regular(first, end) && (!shares.Given || DayOf(cursor.Date(first)) <= shares.Day)
 }
 
@@ -339,7 +337,7 @@ func (s *splitCache) undoLaterSplits(
 	adjustment *Adjustment, number uint32, filed int64, known protocol.Instant, x float64,
 ) float64 {
 	filedDay := DayOf(filed)
-	queryDay, _ := s.reader.splitLimits(adjustment.Slot)
+	queryDay := s.reader.SplitsIn(s.reader.Root, adjustment.Slot).Day
 	if filedDay <= queryDay || x != x {
 		return x
 	}
@@ -355,7 +353,7 @@ func (s *splitCache) undoLaterSplits(
 // splitsBetween returns a subject's splits after one day and up to another, newest first. They may
 // lie after the query's day, so they are collected apart from the cached splits.
 func (r *Reader) splitsBetween(source SplitSource, number uint32, after, through int64, known protocol.Instant) []split {
-	found := splitCache{key: splitKey{source: source, known: known}}
+	found := splitCache{key: splitKey{source: source, limits: asof.Splits{Day: through, Known: known}}}
 	r.Table(source.Slot).WithSeries(number, func(cursor series.Cursor) {
 		if hasColumn(cursor, source.Column) {
 			found.scan(cursor, cursor.Search(EndOfDay(through)), cursor.Search(EndOfDay(after)))

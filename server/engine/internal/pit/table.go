@@ -1,8 +1,11 @@
 package pit
 
 import (
+	"encoding/binary"
+
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -48,6 +51,15 @@ type Table struct {
 type Current struct {
 	Number uint32
 	series.Report
+}
+
+// Limits returns the limits under which the table is read.
+func (t *Table) Limits() asof.Limits { return asof.LimitsOf(&t.Filter, &t.DateRange) }
+
+// AppendKey appends to the key of a cache which reports of the table are visible.
+func (t *Table) AppendKey(key []byte) []byte {
+	key = binary.AppendUvarint(key, uint64(t.Slot))
+	return t.Filter.TypeChoice.AppendKey(t.Limits().AppendKey(key))
 }
 
 // Past reports whether the table is read at a past point in time and has no shortcut in Shown. Its
@@ -168,8 +180,8 @@ func (t *Table) inHindsight() *Table {
 			hindsight: true,
 			DateRange: model.DateRange{From: series.Earliest, To: series.Latest, Empty: t.Filter.NoTypes},
 		}
-		t.unlimited.Filter.HasKnown, t.unlimited.Filter.Known = false, 0
-		t.unlimited.Filter.Unfinished = protocol.Instant{}
+		// The steps of a walk get limits of their own, under which the delay still applies.
+		t.unlimited.Filter.Knowledge = series.Knowledge{Lagged: t.Filter.Lagged}
 	}
 	return t.unlimited
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -21,25 +22,9 @@ import (
 // report date and the declare date are within the date's limits. Dates are ordered oldest first,
 // whereas positions are ordered newest first.
 
-// Date holds the limits of a query at one of its dates, in seconds. The fields mean the same as in
-// Point, and series.Latest means no limit.
-type Date struct {
-	At, Known, OwnKnown int64
-	Lagged, Timed       bool
-}
-
-// Follows reports whether d may follow the previous date in a Tile: d sees everything that the
-// previous date sees, and both limits At lie in the supported range of times. A Timed date has
-// other limits in each table, so it shares no tile.
-func (d Date) Follows(previous Date) bool {
-	sameRules := d.Lagged == previous.Lagged && !d.Timed && !previous.Timed
-	return sameRules && d.At >= previous.At && d.Known >= previous.Known && d.OwnKnown >= previous.OwnKnown &&
-		previous.At >= protocol.MinTime && d.At <= protocol.MaxTime
-}
-
 // cutsDay reports whether a limit on declare dates falls in the middle of a day whose reports d may
 // see. Whether d sees a report of that day then depends on the time of its declaration.
-func (d Date) cutsDay(known int64) bool {
+func cutsDay(d *asof.Date, known int64) bool {
 	atEndOfDay := (known+1)%protocol.SecondsPerDay == 0
 	return known < d.At+protocol.SecondsPerDay && !atEndOfDay
 }
@@ -51,7 +36,7 @@ const MaxTile = expr.BlockSize
 // compute what these dates see of a series, and store the results in a Track. They use the report
 // types of a Reader, but ignore its limits.
 type Tile struct {
-	dates []Date
+	dates []asof.Date
 	// wholeDays is true if cutsDay is false for all limits of all dates.
 	wholeDays bool
 
@@ -75,11 +60,11 @@ type regularTrack struct {
 
 // Begin sets the dates of the tile. The caller must reset all tracks that were computed for the
 // previous dates.
-func (t *Tile) Begin(dates []Date) {
+func (t *Tile) Begin(dates []asof.Date) {
 	t.dates = dates
 	t.regular.reportDates = t.regular.reportDates[:0]
-	t.wholeDays = !slices.ContainsFunc(dates, func(d Date) bool {
-		return d.cutsDay(d.Known) || d.cutsDay(d.OwnKnown)
+	t.wholeDays = !slices.ContainsFunc(dates, func(d asof.Date) bool {
+		return cutsDay(&d, d.Known) || cutsDay(&d, d.OwnKnown)
 	})
 }
 

@@ -7,16 +7,17 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model/modeltest"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
 // tileOf returns a tile of the ends of so many days, each as it was known then.
-func tileOf(t *testing.T, first string, days int) (*pit.Tile, []pit.Date) {
-	dates, tile := make([]pit.Date, days), new(pit.Tile)
+func tileOf(t *testing.T, first string, days int) (*pit.Tile, []asof.Date) {
+	dates, tile := make([]asof.Date, days), new(pit.Tile)
 	for i := range dates {
 		end := pit.EndOfDay(pit.DayOf(modeltest.Time(t, first).Seconds) + int64(i))
-		dates[i] = pit.Date{At: end, Known: end, OwnKnown: end}
+		dates[i] = asof.Date{At: end, Known: end, OwnKnown: end}
 	}
 	tile.Begin(dates)
 	return tile, dates
@@ -33,7 +34,7 @@ func after(set expr.Bits) (dates []int) {
 }
 
 func TestATileFindsTheDatesAtWhichASeriesChanges(t *testing.T) {
-	r := start(t, point(t, "", ""))
+	r := start(t, on(t, "", ""))
 	tile, _ := tileOf(t, "2024-05-30", 10)
 	var track pit.Track
 	track.Follow(prices, 0, false)
@@ -58,7 +59,7 @@ func TestATileFindsTheDatesAtWhichASeriesChanges(t *testing.T) {
 }
 
 func TestASegmentHasTheWindowsOfItsSingleDates(t *testing.T) {
-	r, walk := start(t, point(t, "", "")), expr.Walk{Kind: expr.Counted, Table: prices, Reports: 1, Count: 4}
+	r, walk := start(t, on(t, "", "")), expr.Walk{Kind: expr.Counted, Table: prices, Reports: 1, Count: 4}
 	tile, dates := tileOf(t, "2024-05-30", 10)
 	var slider pit.Slider
 	slider.Start(r, filings)
@@ -77,7 +78,7 @@ func TestASegmentHasTheWindowsOfItsSingleDates(t *testing.T) {
 			}
 			for ; first < end; first++ {
 				at := protocol.At(dates[first].At)
-				r.MoveTo(pit.Point{At: at, Known: at, OwnKnown: at, Day: pit.DayOf(at.Seconds)})
+				r.MoveTo(pointAt(t, at, at).moment)
 				got, want := slid[track.Current[first]], windows(block(r, -1), 3, &walk)[subject]
 				if !slices.Equal(got, want) || slider.Err() != nil {
 					t.Errorf("subject %d, date %d: got %v and error %v, want %v", subject, first, got, slider.Err(), want)

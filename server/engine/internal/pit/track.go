@@ -1,6 +1,9 @@
 package pit
 
-import "github.com/kamaitachi/kamaitachi/internal/query/expr"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
+)
 
 // Track records what the dates of a Tile see of one series. All columns of the series share the
 // track, and the Tile computes each part at its first use.
@@ -57,7 +60,7 @@ func (t *Track) Reset() {
 }
 
 // knownAt returns the latest declare date that a date sees in the track's table.
-func (t *Track) knownAt(date *Date) int64 {
+func (t *Track) knownAt(date *asof.Date) int64 {
 	if t.ownTable {
 		return date.OwnKnown
 	}
@@ -66,7 +69,7 @@ func (t *Track) knownAt(date *Date) int64 {
 
 // limitAt returns the latest report date that a date sees of a regular series. Such reports are
 // known from their own days, so the earlier of the two limits decides.
-func (t *Track) limitAt(date *Date) int64 { return min(date.At, t.knownAt(date)) }
+func (t *Track) limitAt(date *asof.Date) int64 { return min(date.At, t.knownAt(date)) }
 
 // hasReportAt reports whether date k has a current report.
 func (t *Track) hasReportAt(k int) bool { return int(t.Current[k]) < t.Count }

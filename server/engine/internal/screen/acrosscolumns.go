@@ -1,11 +1,12 @@
 package screen
 
 import (
-	"fmt"
+	"encoding/binary"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
@@ -24,15 +25,14 @@ type acrossLookup struct {
 	cache  *columnCache
 	reader *pit.Reader
 	dates  *sweepSchedule
-	// list holds the columns that were looked up at the current date.
-	list []acrossColumn
+	// list holds the columns that were looked up at the given moment.
+	list   []acrossColumn
+	moment asof.Moment
 }
 
 // acrossColumn is a formula with functions of the universe, at the moment of a query.
 type acrossColumn struct {
 	formula *model.Formula
-	// moment is the point in time for which the column was looked up.
-	moment acrossMoment
 	// key identifies the values, both in the cache and in a Share.
 	key derivedKey
 	// version is the universeVersion that cached values must have. A change to any one subject can
@@ -50,22 +50,12 @@ type acrossColumn struct {
 	values []float64
 }
 
-// acrossMoment is the point in time at which a formula is read. It distinguishes the dates of a
-// backtest.
-type acrossMoment struct {
-	at, known protocol.Instant
-	day       int64
-	period    model.Period
-	model.Visibility
-}
-
 // column returns the column of a formula at the reader's current moment. The result is valid until
 // the next call.
 func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
-	moment := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day, a.reader.Period, a.reader.Visibility}
-	if len(a.list) > 0 && a.list[0].moment != moment {
+	if a.moment != a.reader.Moment {
 		// The query has moved on to another date.
-		a.list = nil
+		a.list, a.moment = nil, a.reader.Moment
 	}
 	for i := range a.list {
 		if a.list[i].formula == f {
@@ -73,40 +63,32 @@ func (a *acrossLookup) column(f *model.Formula) *acrossColumn {
 		}
 	}
 	rt := a.reader.Root
-	keyMoment := moment
-	dependsOnDay := f.Dated || rt.ZonedAttributes()
-	if !dependsOnDay {
-		// The values are the same on every day, so leave the day out of the key. A ranking, which
-		// passes no day, then shares cached values with its condition, which passes a day.
-		keyMoment.day = 0
-	}
-	if !rt.HasFutureReports(f.Reads, moment.Until) {
-		// A ranking then has no such limit, and must share the values of a screen.
-		keyMoment.Until = protocol.Instant{}
+	moment := a.reader.For(f.Slot)
+	moment = moment.ForFormulas(rt, []int{f.Column})
+	var buffer [64]byte
+	shared := a.reader.Table(f.Slot).Filter.TypeChoice.AppendKey(moment.AppendKey(buffer[:0]))
+	split := rt.AnyPartial(f.Reads)
+	// The inputs of a formula that does not compile are unknown, so assume the worst.
+	readsLaterReports := f.Err != nil || rt.Catalog().ReadsOf(f).Later
+	if moment.Shares().Given {
+		// The query adjusts its values for the stock splits up to a chosen day, which may be after
+		// the query's date. A write of such a stock split must invalidate the values, so the key
+		// includes the tables' historyState. That state ignores ticks, which change no stock split.
+		shared = historyOf(rt, f.Reads).appendKey(shared)
+		// If the tables are spread over shards, this shard cannot tell the ticks of other shards
+		// from their other writes. Every write of a later report must then invalidate the values.
+		readsLaterReports = readsLaterReports || split
 	}
 	key := derivedKey{
 		epoch:     rt.Epoch(),
 		slot:      f.Slot,
 		catalog:   rt.Catalog().Edition(),
 		manyDates: a.dates.manyDates,
-		shared:    string(appendTypes(nil, a.reader.Table(f.Slot))),
-		derivedID: derivedID{id: fmt.Sprint("formula ", keyMoment, a.reader.KnownIn(f.Slot)), column: f.Column},
-	}
-	split := rt.AnyPartial(f.Reads)
-	// The inputs of a formula that does not compile are unknown, so assume the worst.
-	readsLaterReports := f.Err != nil || rt.Catalog().ReadsOf(f).Later
-	if a.reader.Shares.Given && rt.Catalog().Adjusts(f.Slot, f.Column) {
-		// The query adjusts its values for the stock splits up to a chosen day, which may be after
-		// the query's date. A write of such a stock split must invalidate the values, so the key
-		// includes the tables' historyState. That state ignores ticks, which change no stock split.
-		key.id += fmt.Sprint(a.reader.Shares, historyOf(rt, f.Reads))
-		// If the tables are spread over shards, this shard cannot tell the ticks of other shards
-		// from their other writes. Every write of a later report must then invalidate the values.
-		readsLaterReports = readsLaterReports || split
+		shared:    string(shared),
+		derivedID: derivedID{id: "formula", column: f.Column},
 	}
 	a.list = append(a.list, acrossColumn{
 		formula: f,
-		moment:  moment,
 		key:     key,
 		split:   split,
 		version: universeVersion(a.reader, f.Reads, readsLaterReports),
@@ -122,6 +104,11 @@ type historyState struct {
 	version uint64
 	// chunks counts the chunks. It detects the removal of a chunk, which raises no version.
 	chunks int
+}
+
+// appendKey appends the state to the key of a cache.
+func (h historyState) appendKey(key []byte) []byte {
+	return binary.AppendUvarint(binary.AppendUvarint(key, h.version), uint64(h.chunks))
 }
 
 // historyOf returns the current historyState of the tables in slots.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -20,16 +19,13 @@ import (
 // computed, and is valid only at that version.
 
 // universeVersion returns a number that changes whenever a subject changes, or a visible report in
-// one of the given tables. At a past date it ignores writes of later reports, with two exceptions:
-// readsLaterReports is set (see model.Reads.Later), or the reader sees a whole month or quarter,
-// which may end after its date.
+// one of the given tables. At a past date it ignores writes of later reports, unless
+// readsLaterReports is set (see model.Reads.Later).
 func universeVersion(r *pit.Reader, slots []int, readsLaterReports bool) uint64 {
-	until := int64(series.Latest)
-	if r.At.Given && !readsLaterReports && !r.Period.Given {
-		// East of Greenwich, the day of a time may begin after that time.
-		until = max(r.At.Seconds, r.Day*protocol.SecondsPerDay)
+	if readsLaterReports {
+		return r.Root.UniverseVersion(slots, series.Latest)
 	}
-	return r.Root.UniverseVersion(slots, until)
+	return r.Root.UniverseVersion(slots, r.LastReportDate())
 }
 
 // aggregateVersion returns the universeVersion of a function with the given inputs. It always
@@ -38,7 +34,7 @@ func universeVersion(r *pit.Reader, slots []int, readsLaterReports bool) uint64 
 func (u *universe) aggregateVersion(in *expr.Inputs) uint64 {
 	// Reuse the slices of the previous call, to avoid allocations.
 	reads := &u.aggregateReads
-	*reads = model.Reads{Tables: append(reads.Tables[:0], u.reader.Own), Columns: reads.Columns[:0]}
+	*reads = model.Reads{Tables: append(reads.Tables[:0], u.reader.Own()), Columns: reads.Columns[:0]}
 	reads.AddInputs(u.Root.Catalog(), *in)
 	// The formulas are not needed here, and would keep their catalog alive while the session is
 	// idle.
@@ -70,10 +66,10 @@ func (u *universe) aggregateColumn(id string) *derivedColumn {
 	// The part of the key that identifies the members and the date is built once for all functions.
 	if u.members.cacheKey == "" {
 		q := u.request
-		r := &u.reader
-		u.members.cacheKey = fmt.Sprintf("%q %q %v %v %v %v %t %t %d %t %s",
-			q.Topic, q.Selection, r.At, r.Known, r.Visibility, u.scope.drops, q.Today,
-			r.PastAttributes(), r.Day, u.Share != nil, u.members.narrowedKey())
+		var buffer [128]byte
+		key := u.reader.AppendAttributesKey(u.reader.AppendKey(buffer[:0]))
+		key = fmt.Appendf(key, "%q %q %v %t %s", q.Topic, q.Selection, u.scope.drops, u.Share != nil, u.members.narrowedKey())
+		u.members.cacheKey = string(key)
 	}
 	return u.derived.column(u.reader.OwnTable(), derivedID{id: id + u.members.cacheKey}, nil).derivedColumn
 }

@@ -130,7 +130,7 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	narrowing := &s.compiler.narrowing
 	among := &narrowing.among
 	if a.usages == nil {
-		catalog := screenCatalog{u.Root, u.reader.Own}
+		catalog := screenCatalog{u.Root, u.reader.Own()}
 		var ofAmong []expr.Usage
 		ofScreen, err := program.usages.get(program, &s.compiler.expressions, q, catalog, usagesOfScreen)
 		if err == nil && among.program != nil {
@@ -156,14 +156,14 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Usages:  a.usages,
 		At:      q.At,
 		Now:     u.Host.Now(),
-		Today:   u.Host.Today(u.reader.Own),
+		Today:   u.Host.Today(u.reader.Own()),
 		Grouped: s.compiler.grouped,
 		Cache:   u,
 		Cached:  a.chunked && u.dates.caches() && u.service.switches.On(caches.Facts),
 		Tables:  a.reads.Tables,
 		Node:    u.Host.Staleness(),
 		Feeds:   u.Host.Feeds(),
-		Late:    s.lateTables(u.reader.Own, q),
+		Late:    s.lateTables(u.reader.Own(), q),
 		Memo:    a.memo,
 	}
 	if fresh := &narrowing.fresh; fresh.program != nil {
@@ -179,7 +179,7 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	}
 	a.Begin(&u.reader, query)
 	if a.needsReaches(u.Root) {
-		return a.addReachesOfScreen(q, &s.compiler.expressions, among, screenCatalog{u.Root, u.reader.Own})
+		return a.addReachesOfScreen(q, &s.compiler.expressions, among, screenCatalog{u.Root, u.reader.Own()})
 	}
 	return nil
 }
@@ -231,7 +231,7 @@ func (s *Session) auditRanking(r *Ranking) error {
 	if err != nil {
 		return err
 	}
-	names, constants := screenCatalog{u.Root, r.Slot}, expr.AppendConstants(nil, items)
+	names, constants := screenCatalog{u.Root, r.Moment.Own()}, expr.AppendConstants(nil, items)
 	usages := expr.Usages(names, items, len(items), constants)
 	if err := expr.AddSpans(usages, names, items, constants); err != nil {
 		return err
@@ -244,13 +244,13 @@ func (s *Session) auditRanking(r *Ranking) error {
 	if err := a.inspectKeysByDay(u, r, usages); err != nil {
 		return err
 	}
-	u.openRanking(&r.Condition, r.Subjects.Numbers)
+	u.openResolved(&r.Condition, r.Subjects.Numbers)
 	if r.Shown != nil {
 		u.reader.OwnTable().Shown = r.Shown
 	}
 	a.reads.AddTables(r.FormulaTables...)
 	if r.Where != "" {
-		reads, err := s.compiler.ConditionReads(r.Slot, r.Where)
+		reads, err := s.compiler.ConditionReads(r.Moment.Own(), r.Where)
 		if err != nil {
 			return err
 		}
@@ -261,7 +261,7 @@ func (s *Session) auditRanking(r *Ranking) error {
 		Usages:  usages,
 		At:      r.Timestamp,
 		Now:     u.Host.Now(),
-		Today:   u.Host.Today(u.reader.Own),
+		Today:   u.Host.Today(u.reader.Own()),
 		Ranking: true,
 		Counted: r.Where != "",
 		Bounded: r.Bounded,
@@ -271,7 +271,7 @@ func (s *Session) auditRanking(r *Ranking) error {
 		Tables:  a.reads.Tables,
 		Node:    u.Host.Staleness(),
 		Feeds:   u.Host.Feeds(),
-		Late:    s.lateTables(r.Slot, r.Asked),
+		Late:    s.lateTables(r.Moment.Own(), r.Asked),
 	})
 	if a.needsReaches(u.Root) {
 		a.addReachesOfRanking(r, items, u.Root)
@@ -287,7 +287,7 @@ func (s *Session) auditRanking(r *Ranking) error {
 		// Other tables matter only for the subjects that have a report in the ranking's table, so
 		// remove the other subjects. Without a condition, all remaining subjects match.
 		universe := a.Subjects[expr.WholeUniverse][:0]
-		for _, c := range a.Current(u.reader.Own, expr.WholeUniverse) {
+		for _, c := range a.Current(u.reader.Own(), expr.WholeUniverse) {
 			universe = append(universe, c.Number)
 		}
 		a.Subjects[expr.WholeUniverse] = universe
@@ -309,7 +309,7 @@ func (r *Ranking) items(rt *model.Root) ([]expr.Item, error) {
 		items = append(items, expr.Item{Tree: tree, Where: true})
 	}
 	if r.Column >= 0 {
-		items = append(items, expr.Item{Tree: expr.IndicatorTree(rt.Catalog().ColumnID(r.Slot, r.Column))})
+		items = append(items, expr.Item{Tree: expr.IndicatorTree(rt.Catalog().ColumnID(r.Moment.Own(), r.Column))})
 	}
 	return items, nil
 }

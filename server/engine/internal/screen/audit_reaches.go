@@ -73,9 +73,9 @@ func (a *auditRecord) addReachesOfRanking(r *Ranking, items []expr.Item, rt *mod
 	// The ranking's formulas count as its output columns.
 	firstColumn := len(items)
 	for _, column := range r.Formulas {
-		items = append(items, expr.Item{Tree: expr.IndicatorTree(rt.Catalog().ColumnID(r.Slot, column))})
+		items = append(items, expr.Item{Tree: expr.IndicatorTree(rt.Catalog().ColumnID(r.Moment.Own(), column))})
 	}
-	a.Reaches = expr.Reaches(screenCatalog{rt, r.Slot}, items, firstColumn)
+	a.Reaches = expr.Reaches(screenCatalog{rt, r.Moment.Own()}, items, firstColumn)
 	if len(r.Days) == 0 {
 		return
 	}

@@ -86,7 +86,7 @@ func (b *budgetTracker) charge(cost float64) {
 // own members, so it assumes that the same fraction has a report on the other shards.
 func (b *budgetTracker) countReporting() int {
 	reporting := 0
-	table := b.reader.Root.Table(b.reader.Own)
+	table := b.reader.Root.Table(b.reader.Own())
 	for _, number := range b.members.numbers() {
 		if table.Latest(number).Exists() {
 			reporting++

@@ -273,7 +273,7 @@ func (s *subjectBlock) recall(table *pit.Table, id derivedID, inputs *expr.Input
 	}
 	// The results depend on the selected report types, so these are part of the function's
 	// identity.
-	lookup.inputs = appendTypes(lookup.inputs[:0], table)
+	lookup.inputs = table.Filter.TypeChoice.AppendKey(table.Limits().AppendRulesKey(lookup.inputs[:0]))
 	f := timeindex.Function{
 		ID:     id.id,
 		Column: id.column,
@@ -330,7 +330,7 @@ func (s *subjectBlock) gather(column *derivedUse, dst []float64) (pending expr.B
 // has the same three outcomes.
 func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([]float64, *expr.Block) {
 	table := s.universe.reader.Table(inputs.Tables[0])
-	if s.Chunk >= 0 && table.Slot != s.universe.reader.Own && s.hasFarFewerThan(table) {
+	if s.Chunk >= 0 && table.Slot != s.universe.reader.Own() && s.hasFarFewerThan(table) {
 		return nil, nil
 	}
 	values, pending := s.lookupDerived(table, derivedID{id: id}, inputs, dst)
@@ -354,7 +354,7 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 // the query's own table.
 func (s *subjectBlock) hasFarFewerThan(other *pit.Table) bool {
 	const farFewer = 16
-	own := s.universe.Root.Table(s.universe.reader.Own).Chunk(s.Chunk)
+	own := s.universe.Root.Table(s.universe.reader.Own()).Chunk(s.Chunk)
 	theirs := other.Base.Chunk(s.Chunk)
 	return theirs != nil && (own == nil || countBits(reportedRows(own))*farFewer < countBits(reportedRows(theirs)))
 }

@@ -67,12 +67,8 @@ type derivedKey struct {
 	catalog uint64
 	// yearEnds is model.Root.YearEndVersion, which changes with the subjects' fiscal years.
 	yearEnds uint64
-	// from and to are the limits of the visible report dates.
-	from, to int64
-	// If hasKnown is set, known is the latest visible declare date.
-	hasKnown bool
-	known    int64
-	// shared encodes the inputs that all subjects share; see resolveInputs.
+	// shared encodes the inputs that all subjects share, among them the limits of each table; see
+	// resolveInputs.
 	shared string
 	// manyDates is set for values that a query at many dates has computed. Such a query updates a
 	// window from one date to the next, which may round differently than computing the window anew.

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"strconv"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
@@ -10,7 +11,9 @@ import (
 func TestDerivedColumnsInUseOutlastThoseOfEarlierDates(t *testing.T) {
 	const chunks, dates = 20, 100
 	c := columnCache{switches: new(caches.Switches), limit: 1_000}
-	at := func(date int) *derivedColumn { return c.derivedColumn(&derivedKey{to: int64(date)}, chunks, true) }
+	at := func(date int) *derivedColumn {
+		return c.derivedColumn(&derivedKey{shared: strconv.Itoa(date)}, chunks, true)
+	}
 	popular, once := at(-1), at(-2)
 	for first := 0; first < 20*dates; first += dates {
 		var ahead []*derivedColumn

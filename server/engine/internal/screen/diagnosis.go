@@ -63,7 +63,7 @@ func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause n
 	return d
 }
 
-func (d *diagnoser) names() screenCatalog { return screenCatalog{d.screen.Root, d.screen.reader.Own} }
+func (d *diagnoser) names() screenCatalog { return screenCatalog{d.screen.Root, d.screen.reader.Own()} }
 
 // errNoSuspect means that no suspect applies to the subject, so a diagnosis could not find a cause.
 // It is an error so that the empty result takes no entry in the cache.
@@ -189,7 +189,7 @@ func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
 		if neverHadValue {
 			return false
 		}
-		current := expr.Place{Table: in.Table, Other: in.Table != u.reader.Own}
+		current := expr.Place{Table: in.Table, Other: in.Table != u.reader.Own()}
 		return math.IsNaN(block.Numbers(current, in.Column, value)[0])
 	})
 }
@@ -236,7 +236,7 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	u := d.screen
 	q := d.screen.request
 	reads := d.program.reads()
-	keyFields := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}
+	keyFields := protocol.Screen{ReportTypes: q.ReportTypes}
 	// A diagnosis quotes the text of the clause. The shape (see parse.go) and the constants usually
 	// determine that text. They do not if a prepared execution or parameters have supplied the
 	// constants, so the key then includes the text itself.
@@ -246,6 +246,7 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 		keyFields.Columns = d.request.Columns
 	}
 	key := appendSized(keyFields.AppendTo(make([]byte, 0, 1024)), d.clause.shape.Key)
+	key = u.reader.AppendAttributesKey(u.reader.AppendKey(key))
 	for i, c := range d.clause.pickConstants() {
 		if slices.Contains(thresholds, i) {
 			// Keep only whether a text is empty, because an empty text is a missing value.
@@ -270,8 +271,7 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	}
 	numbers := [...]uint64{
 		uint64(d.item),
-		uint64(u.reader.Day),
-		uint64(u.Host.Today(u.reader.Own)),
+		uint64(u.Host.Today(u.reader.Own())),
 		u.Root.Epoch(),
 		u.Root.Catalog().Edition(),
 		u.Root.SubjectsVersion(),
@@ -287,7 +287,7 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 // series that the clause reads.
 func (d *diagnoser) appendSubject(key []byte, number uint32) []byte {
 	rt := d.screen.Root
-	key = binary.AppendUvarint(appendSized(key, rt.Key(number)), seriesVersion(rt, d.screen.reader.Own, number))
+	key = binary.AppendUvarint(appendSized(key, rt.Key(number)), seriesVersion(rt, d.screen.reader.Own(), number))
 	for _, slot := range d.program.reads().Tables {
 		key = binary.AppendUvarint(key, seriesVersion(rt, slot, number))
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -31,7 +32,7 @@ import (
 // The root may be a draft, which a write has built but not yet published. Caching the draft's
 // values is safe even if that write fails: cached values are identified by the log index of the
 // write, and no other write reuses that index.
-func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, subjects []uint32, dst []float64) error {
+func (s *Service) Evaluate(ctx context.Context, view View, e *asof.Evaluation, subjects []uint32, dst []float64) error {
 	u, _ := s.openEvaluation(ctx, view, e)
 	defer s.release(u)
 	return u.evaluate(e.Columns, subjects, dst)
@@ -51,7 +52,7 @@ func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) err
 		u.members.partition(subjects)
 	}
 	for i, column := range columns {
-		f := u.Root.Catalog().Formula(u.reader.Own, column)
+		f := u.Root.Catalog().Formula(u.reader.Own(), column)
 		values := dst[i*len(subjects):][:len(subjects)]
 		switch {
 		case f.AcrossUniverse():
@@ -75,7 +76,7 @@ func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) err
 // EvaluateView is Evaluate with the root and the series reader as separate arguments. Package
 // derived calls it through a function value, because that package does not import the type View.
 func (s *Service) EvaluateView(ctx context.Context, rt *model.Root, reader *series.Reader,
-	e *model.Evaluation, subjects []uint32, dst []float64) error {
+	e *asof.Evaluation, subjects []uint32, dst []float64) error {
 	return s.Evaluate(ctx, View{Root: rt, History: reader}, e, subjects, dst)
 }
 
@@ -114,9 +115,9 @@ func (fixedHost) AsOf(int, *series.Filter, *model.DateRange, int) (*model.Table,
 // openEvaluation returns a universe without members, for the table and the moment of e, and reports
 // whether any report is visible at that moment. The view needs no Host. The caller must release the
 // universe.
-func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evaluation) (u *universe, hasReports bool) {
+func (s *Service) openEvaluation(ctx context.Context, view View, e *asof.Evaluation) (u *universe, hasReports bool) {
 	u = s.idleUniverse()
-	view.Host = fixedHost(e.Today)
+	view.Host = fixedHost(e.Moment.Day() * protocol.SecondsPerDay)
 	u.start(ctx, view)
 	hasReports = u.openAt(e)
 	return u, hasReports
@@ -140,31 +141,18 @@ func (s *Service) release(u *universe) {
 
 // openAt moves the universe to the table and the moment of e, and leaves it without members. It
 // reports whether any report is visible at that moment.
-func (u *universe) openAt(e *model.Evaluation) bool {
-	slot := e.Slot
-	at := e.At
-	filter := e.Filter
-	// openResolved takes the visible reports in the form of a ranking's Condition, so build one. It
-	// has no expression.
-	c := Condition{
-		At:     at,
-		Slot:   slot,
-		Filter: filter,
-		Known:  protocol.Instant{Seconds: filter.Known, Given: filter.HasKnown},
-	}
-	point := u.pointAt(slot, at, c.Known, e.Visibility)
-	point.Period = e.Period
-	point.Shares = e.Shares
-	if e.OthersKnown.Given {
-		point.Known = e.OthersKnown
-	}
-	limit := point.Limit(u.Root, slot, &c.Filter)
-	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, limit, &protocol.Range{}); err != nil {
+func (u *universe) openAt(e *asof.Evaluation) bool {
+	limits, err := e.Moment.In(u.Root, e.Moment.Own())
+	if err != nil {
 		u.reader.Fail(err)
 		return false
 	}
-	u.resolveDay(&c.Subjects, &point)
-	u.openResolved(point, &c, nil)
+	// openResolved takes the visible reports in the form of a ranking's Condition, so build one. It
+	// has no expression.
+	c := Condition{Moment: e.Moment}
+	c.Filter, c.Dates = limits.Select(e.Types)
+	e.Moment.ResolveAttributes(u.Root, &c.Subjects)
+	u.openResolved(&c, nil)
 	return !c.Dates.Empty
 }
 
@@ -283,23 +271,7 @@ func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
 
 // formulaUniverse opens a formula's universe like openFormula, but charges no cost.
 func (u *universe) formulaUniverse(f *model.Formula, share *Share) *universe {
-	known := u.reader.KnownIn(f.Slot)
-	e := model.Evaluation{
-		Slot:   f.Slot,
-		At:     u.reader.At,
-		Filter: u.reader.Table(f.Slot).Filter,
-		Today:  u.reader.Day * protocol.SecondsPerDay,
-		Period: u.reader.Period,
-		Shares: u.reader.Shares,
-
-		Visibility: u.reader.Visibility,
-	}
-	e.Filter.HasKnown = known.Given
-	e.Filter.Known = known.Seconds
-	if u.reader.Known != known {
-		// In the history of a formula, the formula's table has a later known_at than other tables.
-		e.OthersKnown = u.reader.Known
-	}
+	e := asof.Evaluation{Moment: u.reader.For(f.Slot), Types: u.reader.Table(f.Slot).Filter.TypeChoice}
 	inner, hasReports := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
 	inner.dates.manyDates = u.dates.manyDates
 	inner.scope = universeScope{topic: f.Topic, formulaAge: f.Fresh}
@@ -333,9 +305,9 @@ func (u *universe) keepFresh() {
 	if u.scope.formulaAge == (expr.Span{}) {
 		return
 	}
-	firstFreshDay := float64(u.reader.Period.FirstFreshDay(u.scope.formulaAge, u.reader.Day))
+	firstFreshDay := float64(u.reader.FirstFreshDay(u.scope.formulaAge))
 	u.freshMembers = u.freshMembers[:0]
-	u.eachReportDay(u.reader.Own, func(b *subjectBlock, days []float64) {
+	u.eachReportDay(u.reader.Own(), func(b *subjectBlock, days []float64) {
 		b.Keep(new(expr.AtLeast(days, firstFreshDay)))
 		u.freshMembers = b.AppendNumbers(u.freshMembers, b.Members)
 	})

@@ -7,9 +7,8 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // A request for a subject's series may include formulas. The history of a formula gives, for each
@@ -21,7 +20,7 @@ import (
 // Rows describes the rows of a history that have the same moment. There is one row for each element
 // of Subjects.
 type Rows struct {
-	model.Evaluation
+	asof.Evaluation
 	Subjects []uint32
 }
 
@@ -75,7 +74,7 @@ func similarMoments(moments []Rows) iter.Seq[[]Rows] {
 	return func(yield func([]Rows) bool) {
 		for rest := moments; len(rest) > 0; {
 			n := 1
-			for n < len(rest) && selectSameReportTypes(&rest[0].Filter, &rest[n].Filter) && rest[0].Shares == rest[n].Shares {
+			for n < len(rest) && areSimilar(&rest[0], &rest[n]) {
 				n++
 			}
 			if !yield(rest[:n]) {
@@ -86,24 +85,17 @@ func similarMoments(moments []Rows) iter.Seq[[]Rows] {
 	}
 }
 
-// selectSameReportTypes reports whether two filters list the same report types, and agree on
-// whether the list is ranked, that is, in order of preference.
-func selectSameReportTypes(a, b *series.Filter) bool {
-	return a.Ranked == b.Ranked && slices.Equal(a.Types, b.Types)
+// areSimilar reports whether two moments have the same report types and the same share basis.
+func areSimilar(a, b *Rows) bool {
+	sameTypes := a.Types.Ranked == b.Types.Ranked && slices.Equal(a.Types.Types, b.Types.Types)
+	return sameTypes && a.Moment.Shares() == b.Moment.Shares()
 }
 
 // datesOf returns the limits of some moments.
-func datesOf(moments []Rows) []pit.Date {
-	dates := make([]pit.Date, len(moments))
+func datesOf(moments []Rows) []asof.Date {
+	dates := make([]asof.Date, len(moments))
 	for i := range moments {
-		e := &moments[i]
-		// ownKnown is the latest visible declare date in the formula's table. Other tables may have
-		// an earlier limit.
-		ownKnown := int64(series.Latest)
-		if e.Filter.HasKnown {
-			ownKnown = e.Filter.Known
-		}
-		dates[i] = pit.Date{At: e.At.Seconds, Known: min(ownKnown, limitOf(e.OthersKnown)), OwnKnown: ownKnown, Lagged: e.Lagged}
+		dates[i] = moments[i].Moment.Date()
 	}
 	return dates
 }
@@ -115,7 +107,7 @@ func (u *universe) alongMoments(moments []Rows, visit func(*universe, *Rows) err
 	// Only the moments of a daily table have work to share. Other tables have a new report at each
 	// moment, so their timeline is sparse: it computes each moment on its own, as a single screen
 	// would.
-	u.dates.manyDates = isDaily(u.Root, u.reader.Own)
+	u.dates.manyDates = isDaily(u.Root, u.reader.Own())
 	t.sparse = !u.dates.manyDates
 	for i := range moments {
 		e := &moments[i]

@@ -7,6 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
@@ -31,7 +32,7 @@ const (
 type dayPass struct {
 	universe *universe
 	moments  []Rows
-	dates    []pit.Date
+	dates    []asof.Date
 	formulas []dayFormula
 	// maxDays is the largest number of days whose windows fit into memory together.
 	maxDays int
@@ -39,7 +40,7 @@ type dayPass struct {
 	slider *slider
 	tile   pit.Tile
 	// tileDates holds the dates of the tile, and track follows the subject through them.
-	tileDates         []pit.Date
+	tileDates         []asof.Date
 	track, ratioTrack pit.Track
 	// segment is the only block of the dayPass as an expr.Universe.
 	segment *expr.Block
@@ -63,8 +64,8 @@ type dayRow struct {
 // newDayPass returns a dayPass, or nil if the moments or the formulas need a program for each
 // moment. The universe must be open at one of the moments.
 func newDayPass(u *universe, moments []Rows, columns []int) *dayPass {
-	own, dates := u.reader.Own, datesOf(moments)
-	isOdd := func(d pit.Date) bool {
+	own, dates := u.reader.Own(), datesOf(moments)
+	isOdd := func(d asof.Date) bool {
 		return d.At != pit.EndOfDay(pit.DayOf(d.At)) || d.OwnKnown != dates[0].OwnKnown
 	}
 	fewDays := len(moments) < minTile || len(moments[0].Subjects) > maxSubjectsPerDay*len(moments)
@@ -95,7 +96,7 @@ func newDayPass(u *universe, moments []Rows, columns []int) *dayPass {
 func (d *dayPass) evaluate(dst []float64) error {
 	u := d.universe
 	d.slider = sliderPool.Get().(*slider)
-	d.slider.reports.Start(&u.reader, u.reader.Own)
+	d.slider.reports.Start(&u.reader, u.reader.Own())
 	defer d.slider.release(u.service)
 	pit.AllMissing(dst)
 	for rows := d.rowsBySubject(); len(rows) > 0 && u.reader.Failure() == nil; {
@@ -135,11 +136,11 @@ func (d *dayPass) evaluateTile(rows []dayRow, dst []float64) {
 	}
 	d.tile.Begin(d.tileDates)
 	d.track.Reset()
-	d.track.Follow(r.Own, rows[0].number, true)
+	d.track.Follow(r.Own(), rows[0].number, true)
 	d.tile.Locate(r, &d.track)
 	for i := range d.formulas {
 		f := &d.formulas[i]
-		reports.AddTable(r, r.Own)
+		reports.AddTable(r, r.Own())
 		d.slider.addTables(r, f.inputs.Tables, f.splits)
 		starts := d.segmentStarts(f, rows[0].number)
 		for first, end := 0, 0; first < len(rows) && r.Err() == nil; first = end {
@@ -171,7 +172,7 @@ func (d *dayPass) segmentStarts(f *dayFormula, number uint32) (starts expr.Bits)
 	for _, source := range f.splits {
 		for _, subject := range subjects {
 			d.ratioTrack.Reset()
-			d.ratioTrack.Follow(source.Slot, subject, source.Slot == r.Own)
+			d.ratioTrack.Follow(source.Slot, subject, source.Slot == r.Own())
 			starts = starts.Or(d.tile.SplitDates(r, &d.ratioTrack, source.Column))
 		}
 	}

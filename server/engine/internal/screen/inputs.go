@@ -42,7 +42,7 @@ type inputTable struct {
 // It returns the part of the cache key that encodes the inputs that all subjects share. The string
 // points into a scratch buffer, and is valid until the next call.
 func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs *expr.Inputs) (shared string) {
-	cacheKey := appendTypes(cl.inputs[:0], table)
+	cacheKey := table.AppendKey(cl.inputs[:0])
 	firstTable := len(cl.inputTables)
 	// A column of an expression is live unless one of the checks below finds otherwise.
 	use.live = inputs != nil
@@ -56,11 +56,14 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 			cl.inputTables = append(cl.inputTables, inputTable{Table: t.Base, newest: slices.Contains(inputs.Newest, slot)})
 			// Without "at", only reports of the future are cut off, and the column still follows
 			// the newest data.
-			seesAllDates := t.From == series.Earliest && (t.To == series.Latest || !cl.reader.At.Given) && !t.Filter.HasKnown
+			seesAllDates := t.From == series.Earliest && (t.To == series.Latest || !cl.reader.At().Given) && !t.Filter.HasKnown
 			use.live = use.live && seesAllDates
-			// The limits on the first table's dates are already in the fields of derivedKey.
+			// The first table is the column's own, and is in the key already.
 			if i > 0 {
-				cacheKey = appendSelection(cacheKey, t)
+				cacheKey = t.AppendKey(cacheKey)
+			}
+			if adjusted {
+				cacheKey = cl.reader.SplitsIn(cl.reader.Root, slot).AppendKey(cacheKey)
 			}
 			// A summary of a window's older steps never reads the newest reports of the first
 			// table.
@@ -85,17 +88,10 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 			use.subjects = cl.reader.Root
 			use.live = use.live && !cl.reader.PastAttributes()
 		}
-		// The value depends on the query's day, either directly or because stock splits apply up to
-		// that day.
-		if inputs.Dated || adjusted {
-			cacheKey = binary.AppendVarint(cacheKey, cl.reader.Day)
-			cacheKey = appendShares(cacheKey, cl.reader.Shares)
-		}
-		// At a time of day, splits have another limit than the reports of their table.
-		if adjusted && cl.reader.Timed {
-			for _, slot := range slots {
-				cacheKey = binary.AppendVarint(cacheKey, limitOf(cl.reader.SplitsKnownIn(slot)))
-			}
+		// The value depends on the query's day, either directly, or because stock splits apply up to
+		// that day, or because ages count from it.
+		if inputs.Dated || adjusted || len(inputs.Ages) > 0 {
+			cacheKey = cl.reader.AppendDayKey(cacheKey)
 		}
 	}
 	cl.inputs = cacheKey
@@ -158,46 +154,6 @@ func (cl *columnLookup) appendTables(slots []int, in *expr.Inputs) (_ []int, adj
 		}
 	}
 	return slots, adjusted
-}
-
-// appendSelection appends an encoding of which reports of a table the query sees.
-func appendSelection(cacheKey []byte, table *pit.Table) []byte {
-	fields := [...]int64{
-		int64(table.Slot), table.From, table.To,
-		boolToInt(table.Filter.HasKnown), table.Filter.Known, int64(len(table.Filter.Types)),
-	}
-	for _, n := range fields {
-		cacheKey = binary.AppendVarint(cacheKey, n)
-	}
-	return appendTypes(cacheKey, table)
-}
-
-// appendTypes appends the report types that the query selects in a table, and the delays of its
-// filter. It appends nothing if the query selects all types without a delay.
-func appendTypes(cacheKey []byte, table *pit.Table) []byte {
-	if f := &table.Filter; f.Delays() {
-		const delayed = 2 // The list of types begins with 0 or 1.
-		cacheKey = append(cacheKey, delayed, byte(boolToInt(f.Lagged)))
-		cacheKey = binary.AppendVarint(cacheKey, limitOf(f.Unfinished))
-	}
-	if table.Filter.Types == nil && !table.Filter.NoTypes {
-		return cacheKey
-	}
-	cacheKey = append(cacheKey, byte(boolToInt(table.Filter.Ranked)))
-	cacheKey = binary.AppendVarint(cacheKey, int64(len(table.Filter.Types)))
-	for _, typ := range table.Filter.Types {
-		cacheKey = binary.AppendUvarint(cacheKey, uint64(typ))
-	}
-	return cacheKey
-}
-
-// appendShares appends the share basis of a split-adjusted history: the day up to which stock
-// splits are applied to all of its values. It appends nothing for other queries.
-func appendShares(cacheKey []byte, shares model.ShareBasis) []byte {
-	if !shares.Given {
-		return cacheKey
-	}
-	return binary.AppendVarint(binary.AppendVarint(cacheKey, shares.Day), limitOf(shares.Known))
 }
 
 func boolToInt(b bool) int64 {

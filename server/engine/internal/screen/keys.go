@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -66,11 +67,11 @@ func appendKeyed(cacheKey []byte, rt *model.Root, sources []expr.KeySource, slot
 func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
 	catalog := rt.Catalog()
 	for _, column := range r.Formulas {
-		f := catalog.Formula(r.Slot, column)
+		f := catalog.Formula(r.Moment.Own(), column)
 		isSortColumn := column == r.Column
 		if !isSortColumn && f.Err == nil && catalog.ReadsOf(f).HasOthers() {
-			items := []expr.Item{{Tree: expr.IndicatorTree(catalog.ColumnID(r.Slot, column))}}
-			usages := expr.Usages(screenCatalog{rt, r.Slot}, items, 0, nil)
+			items := []expr.Item{{Tree: expr.IndicatorTree(catalog.ColumnID(r.Moment.Own(), column))}}
+			usages := expr.Usages(screenCatalog{rt, r.Moment.Own()}, items, 0, nil)
 			keys = append(keys, usages[0].Keys...)
 		}
 	}
@@ -83,10 +84,11 @@ func (a *auditRecord) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Us
 	if !notices.HasKeys(usages) {
 		return nil
 	}
+	slot := r.Moment.Own()
 	for _, candidates := range r.Days {
-		at := protocol.At(pit.EndOfDay(pit.DayOf(candidates[0].Date)))
-		u.openAt(&model.Evaluation{Slot: r.Slot, At: at, Filter: r.Filter, OthersKnown: r.Known,
-			Visibility: model.Visibility{AgesFromDay: true}})
+		end := pit.EndOfDay(pit.DayOf(candidates[0].Date))
+		moment := asof.OfRow(u.Root.Catalog(), slot, end, r.Moment.KnownIn(slot), asof.ShareBasis{}, u.clockOf(slot))
+		u.openAt(&asof.Evaluation{Moment: moment, Types: r.Filter.TypeChoice})
 		a.begin()
 		// The audit keeps one list of subjects for each expr.Scope, such as the matches or the
 		// whole universe. Here every list gets all candidates of the day.

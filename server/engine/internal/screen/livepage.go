@@ -7,7 +7,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/rank"
 )
@@ -63,9 +63,7 @@ type sharedInputs struct {
 	epoch uint64
 	// These are the versions of the catalog, of the subjects and of the set of hidden subjects.
 	catalog, subjects, hidden uint64
-	// day is the day of the query, and until is its model.Visibility.Until.
-	day   int64
-	until protocol.Instant
+	moment                    asof.Moment
 	// firstMemberDay is the result of that method, and ages is a hash of the first days of the
 	// screen's other reads.
 	firstMemberDay int64
@@ -85,7 +83,7 @@ func (s *Session) sharedInputs(program *screenProgram) sharedInputs {
 	// Without tables, UniverseVersion ignores reports and its date, and is the version of the
 	// subjects alone.
 	return sharedInputs{rt.Epoch(), rt.Catalog().Edition(), rt.UniverseVersion(nil, 0), rt.HiddenVersion(),
-		u.reader.Day, u.reader.Until, firstMemberDay, xxhash.Sum64(ages)}
+		u.reader.Moment, firstMemberDay, xxhash.Sum64(ages)}
 }
 
 // Bytes estimates the memory that the page keeps.

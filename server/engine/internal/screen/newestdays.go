@@ -2,24 +2,22 @@ package screen
 
 import (
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
 // This file holds the newest days of split tables, on which the shards have agreed
 // (plan_newest.go).
 
-// newestKey identifies the reports among which a newest day is sought. It has the limits of the
-// request and not those of the table, which each shard simplifies by its own data.
+// newestKey identifies the reports among which a newest day is sought. It has the moment and not
+// the limits of the table, which each shard narrows by its own data.
 type newestKey struct {
-	slot      int
-	at, known protocol.Instant
-	day       int64
-	lagged    bool
-	types     string
+	moment asof.Moment
+	types  string
 }
 
 func newestKeyOf(r *pit.Reader, t *pit.Table) newestKey {
-	return newestKey{t.Slot, r.At, r.KnownIn(t.Slot), r.Day, r.Lagged, string(appendTypes(nil, t))}
+	return newestKey{r.For(t.Slot), string(t.Filter.TypeChoice.AppendKey(nil))}
 }
 
 // FixNewestDays gives the newest days of split tables, by slot, to a query that reads each table at

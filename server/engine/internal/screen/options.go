@@ -107,7 +107,7 @@ func renameExpression(err error, oldField, newField string) error {
 
 // firstFreshDay returns the earliest report day that "fresh" accepts at a reader's point in time.
 func (n *narrowingOptions) firstFreshDay(r *pit.Reader) int64 {
-	return r.Period.FirstFreshDay(n.age, r.Day)
+	return r.FirstFreshDay(n.age)
 }
 
 // restrictToOption evaluates an option's condition on machine m, and restricts the universe to the

@@ -29,12 +29,12 @@ func (u *universe) exclusionsOf(q *protocol.Screen) exclusions {
 // firstMemberDay returns the earliest day of a current report with which a subject stays in the
 // universe, if the universe drops overdue subjects.
 func (u *universe) firstMemberDay() (day int64, limited bool) {
-	own := u.reader.Own
+	own := u.reader.Own()
 	if _, expires := u.Root.Catalog().OverdueAfter(own); !expires || !u.scope.drops.overdue {
 		return 0, false
 	}
 	day = u.reader.FirstCurrentDay(expr.Age{Limited: true, Table: own, Own: own})
-	if period := u.reader.Period; period.Given {
+	if period := u.reader.Period(); period.Given {
 		day = min(day, period.First)
 	}
 	return day, true
@@ -42,7 +42,7 @@ func (u *universe) firstMemberDay() (day int64, limited bool) {
 
 // dropsAsDelisted reports whether the universe drops a subject for its status.
 func (u *universe) dropsAsDelisted(number uint32) bool {
-	return u.scope.drops.delisted && u.Root.Delisted(number, pit.EndOfDay(u.reader.Day), isPresent(&u.reader.Point))
+	return u.scope.drops.delisted && u.Root.Delisted(number, pit.EndOfDay(u.reader.Day()), u.reader.IsPresent())
 }
 
 // exclusionOf tells why the blocks drop a member. It is the zero value if they keep the member, or
@@ -126,10 +126,9 @@ func (u *universe) localNewestDay(r *pit.Reader, t *pit.Table) int64 {
 		r.Fail(err)
 		return bound
 	}
-	history := historyOf(r.Root, []int{t.Slot})
-	key := binary.AppendUvarint(binary.AppendUvarint(nil, r.Root.Epoch()), history.version)
-	key = binary.AppendVarint(binary.AppendVarint(key, int64(history.chunks)), search.To)
-	day, err := u.service.newestDays.get(appendSelection(key, t), func() (int64, error) {
+	key := historyOf(r.Root, []int{t.Slot}).appendKey(binary.AppendUvarint(nil, r.Root.Epoch()))
+	key = binary.AppendVarint(key, search.To)
+	day, err := u.service.newestDays.get(t.AppendKey(key), func() (int64, error) {
 		if u.Quick {
 			return model.NoDay, ErrExpensive
 		}

@@ -351,7 +351,7 @@ func (p *panelRun) beginNotices(q *protocol.Panel, found *notices.Panel) {
 	found.Request = q
 	p.audits = panelAudit{Cache: &s.universe, found: found}
 	s.audit.memo = new(notices.Memo)
-	s.audit.reads.AddTables(s.universe.reader.Own)
+	s.audit.reads.AddTables(s.universe.reader.Own())
 	s.audit.reads.AddTables(p.program.reads().Tables...)
 	if among := s.compiler.narrowing.among.program; among != nil {
 		s.audit.reads.AddTables(among.reads().Tables...)

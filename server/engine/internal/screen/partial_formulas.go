@@ -4,24 +4,19 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // A formula with a function of the universe, such as rank(pe), needs the subjects of all shards if
 // it reads a split table. A shard cannot compute such a formula when an expression asks for its
 // value, because only a Plan talks to other shards. The plan therefore evaluates the formula
 // beforehand (see prepareFormulas), and leaves the values in a Share.
-//
-// A formula is evaluated at a moment: a point in time, together with the report types and the
-// declare dates that are visible. This file also encodes moments, so that shards can agree on them.
 
 // Share holds the values that all shards have computed together for a query, as far as they belong
 // to this shard's subjects. Unlike the values in the cache, they cannot be evicted while the query
 // runs. A View has a Share only if the query runs on several shards.
 //
 // The type is unrelated to the method Exchange.Share, which merges a value across shards, and to
-// model.ShareBasis, which concerns stock splits.
+// asof.ShareBasis, which concerns stock splits.
 type Share struct {
 	// formulas maps the cache key of a formula at a moment to its values, indexed by chunk and then
 	// by row. Only this shard's subjects have values.
@@ -54,7 +49,7 @@ func (s *Session) copyRowValues(rows *Rows, source *Share, reads *model.Reads) b
 	// The flag manyDates is part of a formula's cache key, because a computation along many dates
 	// may round differently. Service.alongMoments, which later reads the values, sets the flag for
 	// daily tables, so the same rule must apply here.
-	u.dates.manyDates = isDaily(u.Root, rows.Slot)
+	u.dates.manyDates = isDaily(u.Root, rows.Moment.Own())
 	formulas := s.universe.Root.SplitFormulas(reads)
 	if u.reader.Err() != nil {
 		// The caller goes on to evaluate the formulas, which reports the error.
@@ -80,48 +75,4 @@ func (s *Session) copyRowValues(rows *Rows, source *Share, reads *model.Reads) b
 		}
 	}
 	return true
-}
-
-// encodeMoment encodes the moment of an evaluation for other shards. It encodes report types by
-// name, because their numbers differ between nodes.
-func encodeMoment(rt *model.Root, e *model.Evaluation) string {
-	var w partial.Writer
-	w.Instant(e.At)
-	w.Instant(e.OthersKnown)
-	w.Bool(e.Shares.Given)
-	w.Int64(e.Shares.Day)
-	w.Instant(e.Shares.Known)
-	w.Bool(e.Filter.HasKnown)
-	w.Int64(e.Filter.Known)
-	w.Bool(e.Filter.Ranked)
-	w.Bool(e.Filter.NoTypes)
-	w.Bool(e.Lagged)
-	for _, typ := range e.Filter.Types {
-		w.String(rt.Types()[typ])
-	}
-	return string(w)
-}
-
-// decodeMoment decodes the result of encodeMoment as the evaluation of a row of the table in a
-// slot.
-func decodeMoment(rt *model.Root, slot int, moment string) (model.Evaluation, error) {
-	in := partial.NewReader([]byte(moment))
-	// The fields are read in the order in which encodeMoment writes them.
-	e := model.Evaluation{
-		Slot:        slot,
-		At:          in.Instant(),
-		OthersKnown: in.Instant(),
-		Shares:      model.ShareBasis{Given: in.Bool(), Day: in.Int64(), Known: in.Instant()},
-		Filter:      series.Filter{HasKnown: in.Bool(), Known: in.Int64(), Ranked: in.Bool(), NoTypes: in.Bool()},
-		Visibility:  model.Visibility{Lagged: in.Bool(), AgesFromDay: true},
-	}
-	for in.More() {
-		// All shards know all report types, so an unknown type means that the message is malformed.
-		typ, ok := rt.FindType(in.String())
-		e.Filter.Types = append(e.Filter.Types, typ)
-		if !ok {
-			in.Fail()
-		}
-	}
-	return e, in.Close()
 }

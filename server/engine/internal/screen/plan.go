@@ -103,7 +103,7 @@ func (p Plan) applyOptions() error {
 		u.dates.needSweep()
 		screenSweep := u.dates.sweep
 		defer u.dates.useSweep(screenSweep)
-		u.dates.useSweep(screenSweep.innerSweep(among, u.reader.Own))
+		u.dates.useSweep(screenSweep.innerSweep(among, u.reader.Own()))
 	}
 	err := p.applyOption(among)
 	u.scope.among = among
@@ -126,7 +126,7 @@ func (p Plan) applyOption(o *optionCondition) error {
 // condition, in their original order. A shard appends only its own subjects.
 func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 	s := p.Session
-	names := screenCatalog{s.universe.Root, c.Slot}
+	names := screenCatalog{s.universe.Root, c.Moment.Own()}
 	program, err := s.compiler.programs.programFor(rankingCondition(c.Where), names, &s.compiler.expressions, screenKind)
 	if err != nil {
 		return dst, err

@@ -113,8 +113,7 @@ func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMach
 func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 	s := p.Session
 	sharded := p.Shards != nil || s.universe.Share != nil
-	dated := q.At.Given || q.KnownAt.Given
-	if sharded || dated || q.Notices || q.TopPer.By != "" {
+	if sharded || !s.universe.reader.IsPresent() || q.Notices || q.TopPer.By != "" {
 		return false
 	}
 	for _, checked := range [...]*screenProgram{program, s.compiler.narrowing.among.program} {
@@ -222,7 +221,7 @@ func (p Plan) findLeaders(program *screenProgram, m *screenMachines, r *protocol
 	live.universe = live.universe.cleared(s.universe.Root)
 	live.matches = live.matches.cleared(s.universe.Root)
 	live.reads = model.Reads{}
-	live.reads.AddTables(s.universe.reader.Own)
+	live.reads.AddTables(s.universe.reader.Own())
 	live.reads.Add(program.reads())
 	if among := &s.compiler.narrowing.among; among.program != nil {
 		live.reads.Add(among.program.reads())

@@ -33,11 +33,11 @@ func (p Plan) missingNotice(q *protocol.Screen, program *screenProgram) (protoco
 			if err != nil {
 				return protocol.Notice{}, err
 			}
-			*diagnosis = diagnosedClause{done: true, day: s.universe.reader.Day, examples: examples}
+			*diagnosis = diagnosedClause{done: true, day: s.universe.reader.Day(), examples: examples}
 		}
 		// If the examples are from another date, the notice names that date.
 		otherDay := ""
-		if diagnosis.day != s.universe.reader.Day {
+		if diagnosis.day != s.universe.reader.Day() {
 			otherDay = pit.DayText(diagnosis.day)
 		}
 		n := notices.MissingData(clause, rows.missing, rows.seen, diagnosis.examples, otherDay)

@@ -20,9 +20,9 @@ const maxSharedDates = 256
 // point in time. A query at many dates also gets those of its next dates, which saves their round
 // trips.
 func (p Plan) agreeOnNewestDays(u *universe, reads *model.Reads) error {
-	own := u.reader.Own
+	own := u.reader.Own()
 	readsOthers := len(reads.Formulas) > 0 || slices.ContainsFunc(reads.Tables, func(slot int) bool { return slot != own })
-	if p.Shards == nil || u.reader.AgesFromDay || !readsOthers && !u.scope.drops.overdue {
+	if p.Shards == nil || u.reader.AgesFromDay() || !readsOthers && !u.scope.drops.overdue {
 		return nil
 	}
 	slots := u.Root.PartialSlots(append([]int{own}, reads.Tables...))
@@ -48,7 +48,7 @@ func (p Plan) agreeOnNewestDays(u *universe, reads *model.Reads) error {
 		later.Start(u.ctx, u.Root, u.History, nil)
 		defer later.End()
 		for date := t.now + 1; date < min(t.now+maxSharedDates, len(t.dates)); date++ {
-			later.MoveTo(u.screenPoint(own, new(t.screens.Single(date))))
+			u.moveToScreen(&later, own, new(t.screens.Single(date)))
 			add(&later)
 		}
 	}
@@ -66,7 +66,7 @@ func (p Plan) agreeOnNewestDays(u *universe, reads *model.Reads) error {
 	if t := u.dates.timeline; t != nil {
 		// The days of earlier dates are no longer needed.
 		for key := range u.Share.newestDays {
-			if key.at != u.reader.At {
+			if key.moment.At() != u.reader.At() {
 				delete(u.Share.newestDays, key)
 			}
 		}

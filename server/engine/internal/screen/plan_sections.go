@@ -68,7 +68,7 @@ func (p Plan) computeSectionsOfKind(u *universe, runs []expr.SectionRun, kind se
 	timeline.expect(programs...)
 	for i, date := range dates {
 		timeline.moveTo(i)
-		if err := s.universe.openScope(date, u.reader.OwnTable().Filter); err != nil {
+		if err := s.universe.openScope(&u.reader, date); err != nil {
 			return err
 		}
 		// The cost depends on the size of the universe, which is known once the first date is open.
@@ -102,8 +102,8 @@ func (p Plan) computeSection(task sectionTask, constants []expr.Constant) error 
 	// the blocks check that.
 	u.clock = u.reader.Table(task.Table)
 	narrowing, reader := &s.compiler.narrowing, &u.reader
-	freshAppliesToClock := task.Table == reader.Own && narrowing.fresh.program != nil
-	if freshAppliesToClock && narrowing.firstFreshDay(reader) == reader.Day {
+	freshAppliesToClock := task.Table == reader.Own() && narrowing.fresh.program != nil
+	if freshAppliesToClock && narrowing.firstFreshDay(reader) == reader.Day() {
 		// The option "fresh" has already removed every member without a report of this day, so the
 		// blocks need not check again.
 		u.clock = nil

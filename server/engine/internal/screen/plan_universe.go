@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
@@ -189,7 +190,7 @@ func (p Plan) evaluateFormula(u *universe, f *model.Formula) error {
 // Formulas evaluates the formulas in reads that need other shards, so that a following call of
 // Service.Evaluate finds their values in the view's Share. e gives the moment, which must be the
 // same on all shards.
-func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
+func (p Plan) Formulas(e *asof.Evaluation, reads *model.Reads) error {
 	s := p.Session
 	service := s.universe.service
 	u, _ := service.openEvaluation(s.universe.ctx, s.universe.View, e)
@@ -213,7 +214,7 @@ func (p Plan) FormulasOfRows(slot int, ownRows []Rows, reads *model.Reads) error
 	lacking := map[string]int{}
 	subjects := map[string][]uint32{}
 	for i := range ownRows {
-		key := encodeMoment(s.universe.Root, &ownRows[i].Evaluation)
+		key := ownRows[i].EncodeRow(s.universe.Root)
 		subjects[key] = append(subjects[key], ownRows[i].Subjects...)
 		// Try to copy the values from the cache into the session's Share. The source Share is
 		// empty, so this succeeds only if they are cached.
@@ -227,7 +228,7 @@ func (p Plan) FormulasOfRows(slot int, ownRows []Rows, reads *model.Reads) error
 	}
 	var moments []Rows
 	for _, key := range slices.Sorted(maps.Keys(lacking)) {
-		e, err := decodeMoment(s.universe.Root, slot, key)
+		e, err := asof.DecodeRow(s.universe.Root, slot, key)
 		if err != nil {
 			return err
 		}
@@ -235,7 +236,7 @@ func (p Plan) FormulasOfRows(slot int, ownRows []Rows, reads *model.Reads) error
 	}
 	// eachMoment needs ascending moments. Ties stay in the order of their keys, so that all shards
 	// have the same order.
-	slices.SortStableFunc(moments, func(a, b Rows) int { return cmp.Compare(a.At.Seconds, b.At.Seconds) })
+	slices.SortStableFunc(moments, func(a, b Rows) int { return cmp.Compare(a.Moment.At().Seconds, b.Moment.At().Seconds) })
 	return s.universe.service.eachMoment(s.universe.ctx, s.universe.View, moments, func(u *universe, rows *Rows) error {
 		// Evaluate into a temporary Share, and copy only the values of this shard's rows from there
 		// into the session's Share.

@@ -4,10 +4,9 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -24,19 +23,9 @@ import (
 type Condition struct {
 	// Where is the text of the condition.
 	Where string
-	// At is the latest report date that the condition sees in tables other than the ranking's
-	// table.
-	At protocol.Instant
-	// Known is the query's known_at, the latest declare date that the condition sees. Filter has
-	// the same limit, but omits it if it hides no report of the ranking's table. Other tables
-	// therefore take the limit from this field.
-	Known protocol.Instant
-	// OthersKnown replaces Known in the other tables, if it is given.
-	OthersKnown protocol.Instant
-	model.Visibility
-	// Slot identifies the ranking's table.
-	Slot int
-	// Filter and Dates select the reports of that table which count.
+	// Moment names the ranking's table, and gives the limits of all other tables.
+	Moment asof.Moment
+	// Filter and Dates select the reports of the ranking's table which count.
 	Filter series.Filter
 	Dates  model.DateRange
 	// Subjects describes the subjects that the ranking covers.
@@ -63,8 +52,8 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 		// No report counts, so no subject can satisfy the condition.
 		numbers = nil
 	}
-	u.openRanking(c, numbers)
-	// openRanking has divided the list itself into blocks. Switch to chunks if the members are
+	u.openResolved(c, numbers)
+	// openResolved has divided the list itself into blocks. Switch to chunks if the members are
 	// dense enough, so that the condition shares the cached columns of screens.
 	u.members.partitionOwned(numbers, "")
 	ownSubjects := u.members.count()
@@ -97,14 +86,14 @@ func (s *Service) AppendReported(ctx context.Context, view View, c *Condition, d
 	defer s.release(u)
 	view.Host = fixedHost(0)
 	u.start(ctx, view)
-	u.openRanking(c, numbers)
+	u.openResolved(c, numbers)
 	u.members.partitionOwned(numbers, "")
 	u.beginMarking()
 	for i := 0; i < u.Blocks() && u.reader.Proceed(); i++ {
 		// The column cache is left out, because the evaluation of the ranking's formula would
 		// otherwise be the second use of this date.
 		block := u.beginBlock(i)
-		block.KeepReported(c.Slot)
+		block.KeepReported(c.Moment.Own())
 		u.mark(i, block.Members)
 	}
 	return u.appendMarked(dst)
@@ -144,21 +133,11 @@ func (u *universe) appendMarked(dst []uint32) ([]uint32, error) {
 	return dst, nil
 }
 
-// openRanking opens a universe of the subjects in numbers, at the point in time of the ranking that
-// c belongs to.
-func (u *universe) openRanking(c *Condition, numbers []uint32) {
-	point := u.pointAt(c.Slot, c.At, c.Known, c.Visibility)
-	if c.OthersKnown.Given {
-		point.Known = c.OthersKnown
-	}
-	u.openResolved(point, c, numbers)
-}
-
-// openResolved opens a universe of the subjects in numbers at a point in time, with pieces of that
+// openResolved opens a universe of the subjects in numbers at the moment of c, with pieces of that
 // list as its blocks. In its own table, the universe sees the reports that c.Filter and c.Dates
 // select. It resets what the universe remembers of its previous members and date.
-func (u *universe) openResolved(point pit.Point, c *Condition, numbers []uint32) {
-	u.reader.MoveTo(point)
+func (u *universe) openResolved(c *Condition, numbers []uint32) {
+	u.reader.MoveTo(c.Moment)
 	u.reader.SelectOwn(c.Filter, c.Dates)
 	u.reader.UseAttributesOf(&c.Subjects)
 	u.budget.spare = quickSpare

@@ -2,6 +2,7 @@ package screen
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
@@ -31,12 +32,12 @@ type sweepSchedule struct {
 
 // beginTimeline starts a timeline of the dates that the universe will visit. subjects estimates the
 // size of the universe, for sizing the first tile.
-func (s *sweepSchedule) beginTimeline(dates []pit.Date, subjects int) *timeline {
+func (s *sweepSchedule) beginTimeline(dates []asof.Date, subjects int) *timeline {
 	s.endTimeline()
 	query := s.reader.Query
 	memory := &sweepMemory{query: query, limit: query.Modest(maxSweepBytes)}
 	t := &timeline{dates: dates, memory: memory}
-	t.root = &sweep{timeline: t, ownSlot: s.reader.Own}
+	t.root = &sweep{timeline: t, ownSlot: s.reader.Own()}
 	chunks := subjects/model.ChunkRows + 1
 	// No column has been swept yet, so estimate the memory that one date will need.
 	t.dateBytes = assumedColumns * chunks * chunkDateBytes

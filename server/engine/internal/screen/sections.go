@@ -10,10 +10,9 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // This file stores the results of cross-sections, and supplies them to functions over time. A
@@ -33,9 +32,23 @@ import (
 // neighboring tiles overlap, so a day's results are kept until a whole tile passes without
 // demanding that day.
 
+// sectionKind classifies cross-sections. Cross-sections of the same kind are computed together, in
+// one screen at many dates.
+type sectionKind struct {
+	// formulas is set if the cross-sections are formulas. These do not use the universe of the
+	// query, and are not narrowed by its options.
+	formulas bool
+	// periods is set if the steps of the enclosing function over time are monthly or quarterly
+	// reports instead of daily reports.
+	periods bool
+}
+
+// sectionKinds lists all kinds, in the order in which every shard computes them.
+var sectionKinds = [...]sectionKind{{}, {periods: true}, {formulas: true}, {formulas: true, periods: true}}
+
 // sectionResults holds the results of one cross-section, by date.
 type sectionResults struct {
-	days map[sectionDate]*sectionDay
+	days map[asof.Step]*sectionDay
 	// recent caches entries of days, which saves most lookups in the map. An entry's index is the
 	// day of its step modulo the length of the array.
 	recent [1024]*sectionDay
@@ -68,29 +81,14 @@ const maxPathDays = 4 * pit.MaxTile
 // sectionUse describes how steps access a cross-section. A sectionPath is valid for only one
 // sectionUse.
 type sectionUse struct {
-	// The fields at and known are the query's limits on report dates and on declare dates, in UTC
-	// seconds.
-	at, known int64
-	// until is the limit on report dates in the table that supplies the steps. It differs from the
-	// field at only if the query is itself the cross-section of a month or a quarter; see
-	// model.Period.
-	until int64
-	// lagged is the query's model.Visibility.Lagged.
-	lagged bool
-	// timed is set if at is a time of day.
-	timed bool
-	// stepEnd is the query's model.Visibility.StepEnd.
-	stepEnd protocol.Instant
-	// openDay is the first second of the earliest day that is not over if known is a time of day,
-	// and otherwise series.Latest.
-	openDay int64
+	asof.Steps
 	// demands is set in the demand pass.
 	demands bool
 }
 
 // sectionDay holds the results of a cross-section at one date.
 type sectionDay struct {
-	sectionDate
+	date asof.Step
 	// values is indexed by subject number. It is nil until it is computed.
 	values []float64
 	// used is set if the current tile has demanded the day.
@@ -121,19 +119,19 @@ type universeScope struct {
 // necessary.
 func (s *sweep) sectionOf(id string) *sectionResults {
 	if s.sections[id] == nil {
-		putInMap(&s.sections, id, &sectionResults{days: map[sectionDate]*sectionDay{}})
+		putInMap(&s.sections, id, &sectionResults{days: map[asof.Step]*sectionDay{}})
 	}
 	return s.sections[id]
 }
 
 // demand returns the entry of a date, and marks it as used, which keeps it for this tile and the
 // next tile. If the entry is new, demand also records the date as lacking.
-func (s *sectionResults) demand(date sectionDate) *sectionDay {
+func (s *sectionResults) demand(date asof.Step) *sectionDay {
 	d := s.days[date]
 	if d == nil {
-		d = &sectionDay{sectionDate: date}
+		d = &sectionDay{date: date}
 		s.days[date] = d
-		putInMap(&s.lacking, date.encode(), 1)
+		putInMap(&s.lacking, date.Encode(), 1)
 	}
 	d.used = true
 	return d
@@ -167,7 +165,7 @@ type sectionTask struct {
 // the sets sectionResults.lacking. The shards must already have merged these sets. takeLacking
 // returns the dates in ascending order, and the tasks of each date.
 func (u *universe) takeLacking(runs []expr.SectionRun,
-	kind sectionKind) (dates []sectionDate, tasksByDate map[sectionDate][]sectionTask, err error) {
+	kind sectionKind) (dates []asof.Step, tasksByDate map[asof.Step][]sectionTask, err error) {
 	for i := range runs {
 		section := u.dates.sweep.sectionOf(runs[i].ID)
 		runKind := sectionKind{formulas: runs[i].Formula, periods: !isDaily(u.Root, runs[i].Table)}
@@ -178,23 +176,22 @@ func (u *universe) takeLacking(runs []expr.SectionRun,
 		reads.AddInputs(u.Root.Catalog(), runs[i].Inputs())
 		// Iterate over a copy of the keys, because the method demand writes to the map.
 		for _, key := range slices.Collect(maps.Keys(section.lacking)) {
-			in := partial.NewReader([]byte(key))
-			date := decodeSectionDate(in)
+			date, decodeErr := asof.DecodeStep(key)
 			// A date that only another shard has demanded has no entry here yet.
 			task := sectionTask{SectionRun: &runs[i], reads: reads, results: section.demand(date)}
 			putInMap(&tasksByDate, date, append(tasksByDate[date], task))
-			err = cmp.Or(err, in.Close())
+			err = cmp.Or(err, decodeErr)
 		}
 		clear(section.lacking)
 		// The path has cached nil values for the days that are about to be computed.
 		section.path = sectionPath{}
 	}
-	return slices.SortedFunc(maps.Keys(tasksByDate), sectionDate.compare), tasksByDate, err
+	return slices.SortedFunc(maps.Keys(tasksByDate), asof.Step.Compare), tasksByDate, err
 }
 
 // chargeSections charges the budget for all tasks, assuming that the universe has its current size
 // at every date.
-func (s *Session) chargeSections(tasksByDate map[sectionDate][]sectionTask) {
+func (s *Session) chargeSections(tasksByDate map[asof.Step][]sectionTask) {
 	// The options that narrow the universe run once at each date.
 	costPerSubject := s.compiler.narrowing.slidingCost() * float64(len(tasksByDate))
 	for _, tasks := range tasksByDate {
@@ -216,16 +213,7 @@ func (s *Session) chargeSections(tasksByDate map[sectionDate][]sectionTask) {
 func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, clock *pit.Table, pieces []pit.Piece,
 	dst []float64) []float64 {
 	section := s.sectionOf(run.ID)
-	use := sectionUse{at: limitOf(r.At), known: limitOf(r.KnownIn(run.Table)), lagged: r.Lagged, demands: dst == nil}
-	use.until = limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
-	// Inside the function ahead(), the steps lie after the query's date, so the query's limits do
-	// not apply.
-	if run.Hindsight {
-		use.at = series.Latest
-		use.known = series.Latest
-		use.until = series.Latest
-	}
-	use.readTimesOfDay(r)
+	use := sectionUse{Steps: r.StepsIn(r.Root, run.Table, run.Hindsight), demands: dst == nil}
 	daily := clock.Rules().Daily
 	// The rows dst[:filled] have been written.
 	filled := 0
@@ -286,9 +274,7 @@ func (s *sectionResults) valuesOfDays(use sectionUse, days []int32) [][]float64 
 		path.days = append(path.days[:first+same], days[same:]...)
 		path.values = path.values[:first+same]
 		for _, day := range days[same:] {
-			end := pit.EndOfDay(int64(day))
-			date := use.dateOfStep(end, series.Latest, use.knownOfStep(end))
-			path.values = append(path.values, s.valuesAt(date, day, use.demands))
+			path.values = append(path.values, s.valuesAt(use.OfDay(int64(day)), day, use.demands))
 		}
 	}
 	return path.values[first:]
@@ -310,11 +296,8 @@ func (s *sectionResults) valuesOfPeriods(use sectionUse, clock *pit.Table, piece
 		if index < len(path.periods) && path.periods[index] == step {
 			continue
 		}
-		// The path differs from this step on, so replace the rest of the path. A period's reports
-		// are declared after it ends, so only the query limits their declare dates.
-		period, end := step.Period(clock.Rules().Monthly, use.until)
-		date := use.dateOfStep(end, period.Until, use.known)
-		date.period = period
+		// The path differs from this step on, so replace the rest of the path.
+		date := use.OfPeriod(step.Period(clock.Rules().Monthly, use.Until()))
 		values := s.valuesAt(date, step.Day, use.demands)
 		path.periods = append(path.periods[:index], step)
 		path.values = append(path.values[:index], values)
@@ -338,9 +321,9 @@ func commonDays(a, b []int32) (n int) {
 
 // valuesAt returns the values at the date of a step, or nil if they have not been computed. In the
 // demand pass, it also demands the date. The step's day only selects the entry of s.recent.
-func (s *sectionResults) valuesAt(date sectionDate, day int32, inDemandPass bool) []float64 {
+func (s *sectionResults) valuesAt(date asof.Step, day int32, inDemandPass bool) []float64 {
 	recent := &s.recent[uint32(day)%uint32(len(s.recent))]
-	if *recent == nil || (*recent).sectionDate != date {
+	if *recent == nil || (*recent).date != date {
 		*recent = s.days[date]
 	}
 	d := *recent
@@ -355,17 +338,17 @@ func (s *sectionResults) valuesAt(date sectionDate, day int32, inDemandPass bool
 
 // beginSections returns a separate session in which u's cross-sections are computed at the given
 // dates. The caller must pass the session to Service.endSections.
-func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session {
+func (u *universe) beginSections(dates []asof.Step, kind sectionKind) *Session {
 	s, pooled := u.service.sessions.Get().(*Session)
 	if !pooled {
 		s = u.service.NewSession()
 	}
-	view := View{Root: u.Root, History: u.History, Host: fixedHost(u.Host.Today(u.reader.Own))}
+	view := View{Root: u.Root, History: u.History, Host: fixedHost(u.Host.Today(u.reader.Own()))}
 	if u.Share != nil {
 		view.Share = new(Share)
 	}
 	s.Start(u.ctx, view)
-	s.universe.reader.MoveTo(pit.Point{Own: u.reader.Own, Shares: u.reader.Shares, Visibility: u.reader.Visibility})
+	s.universe.reader.MoveTo(u.reader.Moment)
 	// The cross-sections use u's definition of the universe, and its options. A formula instead
 	// opens its own universe.
 	if !kind.formulas {
@@ -374,11 +357,10 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 		s.compiler.narrowing.fresh.adopt(u.scope.fresh)
 		s.compiler.narrowing.among.adopt(u.scope.among)
 	}
-	limits := make([]pit.Date, len(dates))
+	limits := make([]asof.Date, len(dates))
 	for i, d := range dates {
-		// Only the newest steps can have the query's time of day.
-		timed := u.reader.Timed && (isTimeOfDay(d.at) || isTimeOfDay(d.known))
-		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known, Lagged: d.lagged, Timed: timed}
+		moment := u.reader.AtStep(u.Root.Catalog(), d)
+		limits[i] = moment.Date()
 	}
 	timeline := s.universe.dates.beginTimeline(limits, u.members.count())
 	// A tile has one limit on report dates for all tables, but a period limits only some tables.
@@ -408,23 +390,10 @@ func (o *optionCondition) adopt(source *optionCondition) {
 	}
 }
 
-// openScope opens the universe that u.scope describes, at the date of a cross-section. The filter
-// selects the report types of the query's table. Its limit on declare dates is replaced by
-// date.known.
-func (u *universe) openScope(date sectionDate, filter series.Filter) error {
-	filter.HasKnown = date.known != series.Latest
-	filter.Known = 0
-	if filter.HasKnown {
-		filter.Known = date.known
-	}
-	u.openAt(&model.Evaluation{
-		Slot:       u.reader.Own,
-		At:         protocol.At(date.at),
-		Filter:     filter,
-		Period:     date.period,
-		Shares:     u.reader.Shares,
-		Visibility: model.Visibility{Lagged: date.lagged, Timed: u.reader.Timed, Zone: u.reader.Zone, StepEnd: date.stepEnd, AgesFromDay: true},
-	})
+// openScope opens the universe that u.scope describes, for a cross-section at a step of the query
+// that has the reader outer.
+func (u *universe) openScope(outer *pit.Reader, date asof.Step) error {
+	u.openAt(&asof.Evaluation{Moment: outer.AtStep(u.Root.Catalog(), date), Types: outer.OwnTable().Filter.TypeChoice})
 	if u.reader.Err() != nil {
 		return u.reader.Err()
 	}
@@ -454,13 +423,9 @@ func (u *universe) openScope(date sectionDate, filter series.Filter) error {
 // otherwise on the same day.
 func (s *subjectBlock) keepAligned(table *pit.Table) {
 	days := s.headsOf(table, expr.ReportDate, s.days())
-	day := float64(s.universe.reader.Day)
-	// At a time of day, the step may be a day ahead of the query's table.
-	if end := s.universe.reader.StepEnd; end.Given {
-		day = float64(pit.DayOf(end.Seconds))
-	}
+	day := float64(s.universe.reader.StepDay())
 	// The reader sees no report after the end of the period, so only the start needs a check.
-	if period := s.universe.reader.Period; period.Given {
+	if period := s.universe.reader.Period(); period.Given {
 		s.Keep(new(expr.AtLeast(days, float64(period.First))))
 		return
 	}
@@ -476,7 +441,7 @@ func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
 		// different number of cache lines, so that these values do not evict each other from the
 		// CPU cache.
 		const valuesPerLine, distinctShifts = 8, 32
-		shift := valuesPerLine * int(u.reader.Day&(distinctShifts-1))
+		shift := valuesPerLine * int(u.reader.Day()&(distinctShifts-1))
 		day.values = pit.AllMissing(make([]float64, shift+int(u.Root.SubjectLimit()))[shift:])
 		memory := u.dates.sweep.memory
 		memory.sections += valueBytes * len(day.values)

@@ -38,7 +38,7 @@ import (
 // results of that universe's cross-sections (sections.go).
 type sweep struct {
 	*timeline
-	// ownSlot is the slot of the query's table, to which pit.Date.OwnKnown applies. It is
+	// ownSlot is the slot of the query's table, to which asof.Date.OwnKnown applies. It is
 	// noOwnSweepSlot in the sweep of a formula of another table.
 	ownSlot int
 	columns map[sweptKey]*sweptColumn
@@ -236,7 +236,7 @@ func (u *universe) sweeping() bool {
 	// A page is swept if it has at least an eighth of the table's subjects.
 	const maxTableToPage = 8
 	return u.dates.tiled() &&
-		(!u.members.paged || u.members.count()*maxTableToPage >= u.Root.Table(u.reader.Own).SeriesCount())
+		(!u.members.paged || u.members.count()*maxTableToPage >= u.Root.Table(u.reader.Own()).SeriesCount())
 }
 
 // exprBlock returns the block in the form that expressions read.

@@ -4,8 +4,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // timeline holds the dates of a query at many dates, which runs a screen at one date after the
@@ -17,7 +17,7 @@ import (
 // for its values allows. Tiles do not affect the stages of a plan, so shards need not agree on
 // them.
 type timeline struct {
-	dates []pit.Date
+	dates []asof.Date
 	// screens is the request that has these dates. It is nil for cross-sections and histories.
 	screens *protocol.Backtest
 	// now is the index of the current date in dates.
@@ -50,15 +50,6 @@ func (t *timeline) dateInTile() int { return t.now - t.first }
 
 // tileLength returns the number of dates in the current tile.
 func (t *timeline) tileLength() int { return t.end - t.first }
-
-// limitOf converts an optional limit on dates to UTC seconds. If the limit is not given, it returns
-// series.Latest, which excludes nothing.
-func limitOf(i protocol.Instant) int64 {
-	if i.Given {
-		return i.Seconds
-	}
-	return series.Latest
-}
 
 const (
 	// minTile is the minimum number of dates that a tile must have to be swept.
@@ -97,11 +88,10 @@ func (s *Session) beginDates(q *protocol.Backtest) *timeline {
 	u := &s.universe
 	// An unknown table is reported when the first date is opened.
 	slot, found := u.Root.Catalog().Find(q.Table)
-	dates := make([]pit.Date, len(q.Dates))
+	dates := make([]asof.Date, len(q.Dates))
 	for i := 0; found && i < len(dates); i++ {
-		single := q.Single(i)
-		point := u.screenPoint(slot, &single)
-		dates[i] = dateOf(&point)
+		moment := u.momentOf(slot, new(q.Single(i)))
+		dates[i] = moment.Date()
 	}
 	t := u.dates.beginTimeline(dates, u.members.count())
 	t.screens = q

@@ -8,6 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -135,7 +136,7 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	if err := validate.Instant("known_at", q.KnownAt); err != nil {
 		return names, err
 	}
-	u.reader.MoveTo(u.screenPoint(slot, q))
+	u.moveToScreen(&u.reader, slot, q)
 	// Forget what applied to the previous date, and give a quick screen its allowance.
 	u.request = q
 	u.members.cacheKey = ""
@@ -154,6 +155,22 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	// an as-of view.
 	u.reader.OwnTable()
 	return screenCatalog{u.Root, slot}, u.reader.Err()
+}
+
+// clockOf returns the present time of a query on the table in a slot.
+func (u *universe) clockOf(slot int) asof.Clock {
+	return asof.Clock{Now: u.Host.Now(), Today: u.Host.Today(slot)}
+}
+
+// momentOf returns the moment of a screen on the table in a slot.
+func (u *universe) momentOf(slot int, q *protocol.Screen) asof.Moment {
+	return asof.OfScreen(u.Root.Catalog(), slot, q, u.Portfolio, u.clockOf(slot))
+}
+
+// moveToScreen gives a reader the moment and the report types of a screen on the table in a slot.
+func (u *universe) moveToScreen(r *pit.Reader, slot int, q *protocol.Screen) {
+	r.MoveTo(u.momentOf(slot, q))
+	r.ChooseTypes(q.ReportTypes)
 }
 
 // AsOf implements pit.Views. It returns an as-of view, which is a table whose newest reports are
@@ -198,12 +215,12 @@ func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 	hasList := len(q.Subjects) > 0
 	hasSelection := q.Selection != protocol.Selection{}
 	var resolved model.Selection
+	moment := u.reader.Moment
 	if q.Today {
 		// The request asks for today's members and attributes, whatever its date.
-		u.resolveDay(&resolved, &pit.Point{Day: pit.DayOf(u.Host.Today(u.reader.Own))})
-	} else {
-		u.resolveDay(&resolved, &u.reader.Point)
+		moment = u.momentOf(moment.Own(), new(protocol.Screen))
 	}
+	moment.ResolveAttributes(u.Root, &resolved)
 	u.reader.UseAttributesOf(&resolved)
 	switch {
 	case hasTopic && hasList, hasTopic && hasSelection, hasList && hasSelection:

@@ -1,6 +1,7 @@
 package series
 
 import (
+	"encoding/binary"
 	"math"
 	"time"
 
@@ -98,55 +99,95 @@ func (i ID) Report() Report {
 // Filter selects reports by type and by when they were known (docs/internals/spec/semantics.md,
 // rule 4). The zero value selects the latest declaration of every report.
 type Filter struct {
-	Types      []uint32 // nil = all
-	NoTypes    bool     // none of the requested types exists, so nothing passes
-	Ranked     bool     // Types are in order of preference: of one date, only the best that passes counts
-	Superseded bool     // include superseded declarations
-	HasKnown   bool
-	Known      int64
+	TypeChoice
+	Knowledge
+	// Superseded includes the declarations that later ones have replaced.
+	Superseded bool
+}
 
-	// The next two fields delay some reports, and have no effect without HasKnown. Lagged makes a
-	// report without a declare date known FilingLag after its report date. Unfinished is the first
-	// second of a day that is not over: a report that is known from that or a later midnight fails.
-	Lagged     bool
+// TypeChoice selects report types. The zero value selects all.
+type TypeChoice struct {
+	// Types is nil if all types are selected.
+	Types []uint32
+	// NoTypes is set if none of the requested types exists, so that nothing passes.
+	NoTypes bool
+	// Ranked is set if Types are in order of preference. Of the reports of one date, only the best
+	// that passes then counts.
+	Ranked bool
+}
+
+// AppendKey appends the choice to the key of a cache.
+func (t *TypeChoice) AppendKey(key []byte) []byte {
+	var flags byte
+	if t.NoTypes {
+		flags |= 1
+	}
+	if t.Ranked {
+		flags |= 2
+	}
+	key = binary.AppendUvarint(append(key, flags), uint64(len(t.Types)))
+	for _, typ := range t.Types {
+		key = binary.AppendUvarint(key, uint64(typ))
+	}
+	return key
+}
+
+// Knowledge limits the declare dates of reports. It is comparable, and part of the keys of caches.
+// The zero value hides no report.
+type Knowledge struct {
+	// Known is the latest declare date, if HasKnown is set.
+	Known int64
+	// Unfinished is the first second of a day that is not over. A report that is known from that or
+	// a later midnight is hidden. It has no effect without HasKnown.
 	Unfinished protocol.Instant
+	HasKnown   bool
+	// Lagged makes a report without a declare date known FilingLag after its report date. It has no
+	// effect without HasKnown.
+	Lagged bool
+}
+
+// KnownBy returns the Knowledge that has only an optional limit on declare dates.
+func KnownBy(limit protocol.Instant) Knowledge {
+	if !limit.Given {
+		return Knowledge{}
+	}
+	return Knowledge{HasKnown: true, Known: limit.Seconds}
 }
 
 // FilingLag is the time, in seconds, after which the figures of a quarter are assumed to be public.
 const FilingLag = 90 * protocol.SecondsPerDay
 
-// Delays reports whether the filter may hide a report whose Report.KnownFrom is within the limit.
-func (f *Filter) Delays() bool { return f.Lagged || f.Unfinished.Given }
+// Delays reports whether the limit may hide a report whose Report.KnownFrom is within the limit.
+func (k *Knowledge) Delays() bool { return k.Lagged || k.Unfinished.Given }
 
-// Certain returns a time such that the filter knows every report whose Report.KnownFrom is not
-// later.
-func (f *Filter) Certain() int64 {
-	certain := f.Known
-	if f.Unfinished.Given {
-		certain = min(certain, f.Unfinished.Seconds-1)
+// Certain returns a time such that every report whose Report.KnownFrom is not later is known.
+func (k *Knowledge) Certain() int64 {
+	certain := k.Known
+	if k.Unfinished.Given {
+		certain = min(certain, k.Unfinished.Seconds-1)
 	}
-	if f.Lagged {
+	if k.Lagged {
 		certain -= FilingLag
 	}
 	return certain
 }
 
-// KnownFrom returns the time from which the filter takes a report to be known.
-func (f *Filter) KnownFrom(r Report) int64 {
-	if f.Lagged && r.Declare == NoDate {
+// KnownFrom returns the time from which a report counts as known.
+func (k *Knowledge) KnownFrom(r Report) int64 {
+	if k.Lagged && r.Declare == NoDate {
 		return r.Date + FilingLag
 	}
 	return r.KnownFrom()
 }
 
 // Knows reports whether a report is within the limit on declare dates, if there is one.
-func (f *Filter) Knows(r Report) bool { return !f.HasKnown || f.knows(r) }
+func (k *Knowledge) Knows(r Report) bool { return !k.HasKnown || k.knows(r) }
 
-// knows reports whether a report was known by f.Known.
-func (f *Filter) knows(r Report) bool {
-	known := f.KnownFrom(r)
-	inUnfinishedDay := f.Unfinished.Given && known >= f.Unfinished.Seconds && known%protocol.SecondsPerDay == 0
-	return known <= f.Known && !inUnfinishedDay
+// knows reports whether a report was known by k.Known.
+func (k *Knowledge) knows(r Report) bool {
+	known := k.KnownFrom(r)
+	inUnfinishedDay := k.Unfinished.Given && known >= k.Unfinished.Seconds && known%protocol.SecondsPerDay == 0
+	return known <= k.Known && !inUnfinishedDay
 }
 
 // PassesAll reports whether every report passes, so that the newest one is at position 0.

@@ -16,7 +16,7 @@ type Function struct {
 	// ID and Column identify it within a table and a version of the catalog.
 	ID     string
 	Column int
-	Types  string // identifies the report types of the filter; it is copied
+	Types  string // identifies the report types and the rules of the filter; it is copied
 
 	Adjusted bool // it depends on Splits
 	Splits   Splits

@@ -1,15 +1,6 @@
 package model
 
-import "github.com/kamaitachi/kamaitachi/protocol"
-
-// ShareBasis fixes the shares in which values are counted, whatever date they are read at
-// (docs/internals/spec/semantics.md#adjusted-history). The zero value gives each date its own
-// shares.
-type ShareBasis struct {
-	Given bool
-	Day   int64            // since 1970-01-01
-	Known protocol.Instant // the latest declare date of the splits
-}
+import "slices"
 
 // Adjusts reports whether splits change an indicator, or any input of a formula.
 func (c *Catalog) Adjusts(slot, column int) bool {
@@ -24,4 +15,9 @@ func (c *Catalog) Adjusts(slot, column int) bool {
 		}
 	}
 	return false
+}
+
+// AdjustsAny reports whether Adjusts holds for one of some columns.
+func (c *Catalog) AdjustsAny(slot int, columns []int) bool {
+	return slices.ContainsFunc(columns, func(column int) bool { return c.Adjusts(slot, column) })
 }

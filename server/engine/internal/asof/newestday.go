@@ -1,0 +1,43 @@
+package asof
+
+import (
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
+
+// The age of a report counts from its table's newest day. A write to any subject can move that day,
+// and so change the values of all other subjects.
+
+// DaySearch returns the search for a table's newest day: the day of the newest report that passes a
+// filter, and is dated neither after the time to nor after the query's day.
+func (m *Moment) DaySearch(rt *model.Root, history *series.Reader, slot int, f *series.Filter, to int64) model.DaySearch {
+	return model.DaySearch{Root: rt, History: history, Slot: slot, Filter: f, To: min(to, endOfDay(m.day))}
+}
+
+// NewestDay returns the first second of a table's newest day among this node's subjects. The zero
+// TypeChoice stands for the table's default report types.
+func (m *Moment) NewestDay(rt *model.Root, history *series.Reader, slot int, types series.TypeChoice) (int64, error) {
+	limits, err := m.In(rt, slot)
+	if err != nil {
+		return model.NoDay, err
+	}
+	rt.DefaultTypes(slot, &types)
+	filter, dates := limits.Select(types)
+	search := m.DaySearch(rt, history, slot, &filter, dates.To)
+	return search.Find()
+}
+
+// MovesNewestDay reports whether a table's NewestDay may differ between a root and a later root
+// with the same catalog. It is true if history that cannot be read would decide.
+func (m *Moment) MovesNewestDay(from, to *model.Root, history *series.Reader, slot int, types series.TypeChoice) bool {
+	if from.Table(slot).SameReports(to.Table(slot)) {
+		return false
+	}
+	slots, last := []int{slot}, m.LastReportDate()
+	if from.UniverseVersion(slots, last) == to.UniverseVersion(slots, last) {
+		return false
+	}
+	before, errBefore := m.NewestDay(from, history, slot, types)
+	after, errAfter := m.NewestDay(to, history, slot, types)
+	return before != after || errBefore != nil || errAfter != nil
+}
