@@ -49,7 +49,7 @@ func (e *Engine) HasDerivedView(q protocol.Query, c *protocol.Change) bool {
 		var few [8]int
 		if columns := appendNamedFormulas(few[:0], rt.Catalog(), p.Slot, q, c); len(columns) > 0 {
 			formulas := asof.Evaluation{Columns: columns}
-			p.setMoment(&formulas, e, momentOf(q, c), v.KnownAt)
+			p.setMoment(&formulas, e, rankingTime(q, c), v.KnownAt)
 			return rt.FindFormulaView(&formulas, p.From).HasIndex(set, p.Column)
 		}
 	}

@@ -132,7 +132,7 @@ func (p *plan) answerWithFormulas(q protocol.Query, c *protocol.Change, sc *scra
 	if err != nil {
 		return err
 	}
-	p.setMoment(e, sc.engine, momentOf(q, c), q.Asked().KnownAt)
+	p.setMoment(e, sc.engine, rankingTime(q, c), q.Asked().KnownAt)
 	if p.grouping != ranked {
 		return p.answerFormulaRows(sc, r)
 	}

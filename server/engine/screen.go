@@ -115,16 +115,16 @@ func (s *screenSource) AsOf(slot int, f *series.Filter, dates *model.DateRange, 
 func (p *plan) condition(q protocol.Query, c *protocol.Change, e *Engine) screen.Condition {
 	return screen.Condition{
 		Where:    protocol.Condition(q),
-		Moment:   p.moment(e, momentOf(q, c), q.Asked().KnownAt),
+		Moment:   p.moment(e, rankingTime(q, c), q.Asked().KnownAt),
 		Filter:   p.filter,
 		Dates:    p.DateRange,
 		Subjects: p.Selection,
 	}
 }
 
-// momentOf returns the time at which the expressions of a ranking look at other tables: its
+// rankingTime returns the time at which the expressions of a ranking look at other tables: its
 // timestamp or the end of its range, whichever is earlier.
-func momentOf(q protocol.Query, c *protocol.Change) protocol.Instant {
+func rankingTime(q protocol.Query, c *protocol.Change) protocol.Instant {
 	at, to := protocol.Instant{}, protocol.Instant{}
 	switch q := q.(type) {
 	case *protocol.Snapshot:

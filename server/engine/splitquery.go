@@ -84,7 +84,7 @@ func (s *splitQuery) formulas() error {
 	if len(s.Root.SplitFormulas(&reads)) == 0 && !needsNewestDays {
 		return nil
 	}
-	s.setMoment(e, s.sc.engine, momentOf(s.query, s.change), s.query.Asked().KnownAt)
+	s.setMoment(e, s.sc.engine, rankingTime(s.query, s.change), s.query.Asked().KnownAt)
 	p := screen.Plan{Session: s.sc.beginScreen(s.Root), Shards: s.job.Shards}
 	defer p.Session.End()
 	if s.grouping == ranked {

@@ -58,7 +58,7 @@ var limits = []limit{
 		"server/engine/internal/partial", "internal/query/expr"}, "the rules of time depend on no reader and no cache"},
 	{"server/engine/internal/timeindex", []string{"protocol", "server/engine/internal/model", "server/engine/internal/series",
 		"server/engine/internal/buffers", "internal/query/expr", "internal/query/caches"}, "the time index arranges reports, and evaluates nothing"},
-	{"server/engine/internal/scatter", []string{"protocol", "server/engine/internal/model", "server/engine/internal/series",
+	{"server/engine/internal/scatter", []string{"protocol", "server/engine/internal/asof", "server/engine/internal/model", "server/engine/internal/series",
 		"server/engine/internal/derived", "server/engine/internal/screen", "server/engine/internal/exchange", "server/engine/internal/partial",
 		"internal/query/caches", "internal/query/expr", "internal/query/operation", "internal/query/override", "internal/query/running"},
 		"jobs reach their engine only through scatter.Host"},

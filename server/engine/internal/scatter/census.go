@@ -7,6 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
@@ -74,7 +75,10 @@ func (j *Job) planCensus(reads *model.Reads, single *protocol.Screen) (key strin
 	slots := rt.PartialSlots(reads.Tables)
 	key = fmt.Sprint(rt.Epoch(), rt.Catalog().Version(), slots, rt.UniverseVersion(slots, math.MaxInt64))
 	if single != nil {
-		key += fmt.Sprintf(" %q %v %v %d %v", single.Table, single.At, single.KnownAt, protocol.DayStart(j.Task.Now), j.Task.ZoneDays)
+		slot, _ := rt.Catalog().Find(single.Table) // The reads were found from this table.
+		clock := asof.Clock{Now: j.Task.Now, Today: rt.Catalog().Today(slot, j.Task.Now, j.Task.ZoneDays)}
+		moment := asof.OfScreen(rt.Catalog(), slot, single, j.Request.Portfolio, clock)
+		key = string(moment.AppendKey([]byte(key)))
 	}
 	if cached, ok := j.node.censuses.Get(key); ok {
 		rt.Switches().NoteUse(caches.Censuses)
