@@ -112,6 +112,18 @@ test-slow: ## what make test-all runs and make test does not
 	$(SUM) --packages "$(MIXED_PACKAGES)" -- $(TESTFLAGS) -p $(JOBS) -run '$(SLOW_PATTERN)' || status=$$?; \
 	exit $$status
 
+.PHONY: check test-affected
+check: BASE ?= $(if $(shell git rev-parse -q --verify origin/main),origin/main,main)
+check: ## lint and test the packages that differ from main, and their importers (BASE=HEAD~3 compares with another commit)
+	@scripts/check.sh '$(BASE)'
+
+# make check calls this target. A slow package has no quick tests, so it runs as a whole, but only if it has changed itself.
+# The house rules are left out, because make lint has run them.
+AFFECTED = $(filter-out ./internal/test/archtest,$(filter $(CHANGED) $(IMPORTERS),$(QUICK_PACKAGES)) $(filter $(CHANGED),$(SLOW_PACKAGES)))
+test-affected: SKIP_FIRST = $(SLOW_PATTERN)
+test-affected:
+	@$(if $(strip $(AFFECTED)),$(SUM) --hide-summary skipped --packages "$(AFFECTED)" -- $(TESTFLAGS) -p $(JOBS),echo 'No tests are affected.')
+
 docs-test: ## run the commands of the README and the docs in a fresh copy of the source
 	$(SUM) --packages ./cmd/internal/e2e/manual -- $(TESTFLAGS)
 
@@ -225,9 +237,10 @@ simulation-mutants: ## check that the simulation catches each deliberate bug (AR
 fuzz: ## every fuzz target for a while (PKG=./... FUZZTIME=30s; BUDGET=600 stops after ten minutes, and the next run continues there)
 	BUDGET=$(BUDGET) scripts/fuzz.sh $(FUZZTIME) $(PKG)
 
+lint: LINTED ?= ./...
 lint: ## gofmt, golangci-lint (.golangci.yml: vet, staticcheck and a few more), and the house rules
 	@bad=$$(gofmt -l . | grep -v /node_modules/); test -z "$$bad" || { echo "not formatted (gofmt -w): $$bad"; exit 1; }
-	go run $(GOLANGCI) run ./...
+	$(if $(LINTED),go run $(GOLANGCI) run $(LINTED))
 	go test $(TESTFLAGS) ./internal/test/archtest
 
 lint-python: ## ruff and mypy on Python files that scripts/lint-exempt.txt does not list

@@ -167,6 +167,10 @@ func TestQuickAndSlowTargetsRunEachTestOnce(t *testing.T) {
 		"test-slow":        slow,
 		"test-all":         slices.Sorted(slices.Values(slices.Concat(quick, slow))),
 		"test PKG=./mixed": {"mixed.TestSlow/short", "mixed.TestSlowStart/short"},
+
+		"test-affected CHANGED=./mixed IMPORTERS=./slow": {"mixed.TestSlowStart/short"},
+		"test-affected CHANGED=./slow IMPORTERS=./quick": {"quick.TestQuick/short", "slow.TestQuick/short"},
+		"test-affected": nil,
 	} {
 		if d := cmp.Diff(want, ran(strings.Fields(args)...)); d != "" {
 			t.Errorf("make %s (-want +got):\n%s", args, d)
