@@ -296,8 +296,8 @@ ci-full: ## the suites that are too long for .ci/run (PART='upgrade torture' sel
 
 # The bench targets take AGAINST (a commit or a program), ONLY (names of benchmarks) and ARGS. Only bench-all changes the docs.
 PEERS     ?= $(CACHE)/peers
-# The commit of release 0.6.0, against which all floors are set.
-BASE_RELEASE = 86ca348b
+# The commit of release 0.7.0, against which all floors are set. It is baseRelease in bench/compare.
+BASE_RELEASE = ae70b3f3
 WITH_PEERS = PATH="$$PATH:/usr/sbin:$(PEERS)/bin" PYTHONPATH='$(CURDIR)/clients/python'
 COMPARE    = $(if $(AGAINST),other=$$(scripts/other-build.sh '$(AGAINST)') &&) $(WITH_PEERS) bin/compare \
 	$(if $(AGAINST),-against "$$other") $(if $(ONLY),-only '$(ONLY)') $(ARGS)
@@ -310,13 +310,13 @@ bench-peers: ## install the peers of the benchmarks, from Debian and conda-forge
 	scripts/bench-peers.sh '$(PEERS)'
 
 bench-all: bench-programs nats-server ## every benchmark and floor, within 100 minutes; rewrites the published results
-	$(WITH_PEERS) scripts/bench-all.sh $(ARGS)
+	$(WITH_PEERS) scripts/bench-all.sh $(BASE_RELEASE) $(ARGS)
 
-bench: bench-programs ## this build against its peers, in about 12 minutes (AGAINST=86ca348b judges the floors)
+bench: bench-programs ## this build against its peers, in about 12 minutes (AGAINST=ae70b3f3 judges the floors)
 	$(COMPARE)
 
 bench-floors: AGAINST ?= $(BASE_RELEASE)
-bench-floors: bench-programs ## only the floors against release 0.6.0, without peers, in about 3 minutes
+bench-floors: bench-programs ## only the floors against release 0.7.0, without peers, in about 3 minutes
 	$(COMPARE) -floors
 
 bench-large: bench-programs nats-server ## the benchmarks on large data (ONLY=name ARGS='-scale 0.1' tries one)
@@ -324,48 +324,48 @@ bench-large: bench-programs nats-server ## the benchmarks on large data (ONLY=na
 
 bench-trading: AGAINST ?= $(BASE_RELEASE)
 bench-trading: ONLY ?= trading
-bench-trading: bench-programs ## the trading day against release 0.6.0 and the peers (ONLY=trading-sse tries one)
+bench-trading: bench-programs ## the trading day against release 0.7.0 and the peers (ONLY=trading-sse tries one)
 	$(COMPARE)
 
 bench-research: AGAINST ?= $(BASE_RELEASE)
 bench-research: ONLY ?= research
-bench-research: bench-programs ## panels, joins and backtests against polars and release 0.6.0, and a panel at scale (ONLY=research-join tries one)
+bench-research: bench-programs ## panels, joins and backtests against polars and release 0.7.0, and a panel at scale (ONLY=research-join tries one)
 	$(COMPARE)
 
 bench-past: AGAINST ?= $(BASE_RELEASE)
 bench-past: ONLY ?= past
-bench-past: bench-programs ## past dates, panels, push, start and disk against polars and release 0.6.0 (ONLY=start tries one)
+bench-past: bench-programs ## past dates, panels, push, start and disk against polars and release 0.7.0 (ONLY=start tries one)
 	$(COMPARE)
 
 bench-application: AGAINST ?= $(BASE_RELEASE)
 bench-application: ONLY ?= application
-bench-application: bench-programs ## an application's requests against release 0.6.0 and the peers (ONLY=app-screener tries one)
+bench-application: bench-programs ## an application's requests against release 0.7.0 and the peers (ONLY=app-screener tries one)
 	$(COMPARE)
 
 bench-day: AGAINST ?= $(BASE_RELEASE)
 bench-day: ONLY ?= day
-bench-day: bench-programs ## the example's trading day against release 0.6.0 and the peers, in about 8 minutes (ONLY=day-screener tries one)
+bench-day: bench-programs ## the example's trading day against release 0.7.0 and the peers, in about 8 minutes (ONLY=day-screener tries one)
 	$(COMPARE)
 
 .PHONY: bench-dates
 bench-dates: AGAINST ?= $(BASE_RELEASE)
 bench-dates: ONLY ?= dates,app-past,day-screener,day-cursor
-bench-dates: bench-programs ## past dates on daily prices, the screener and its cursor, against release 0.6.0 and polars (ONLY=dates-fresh tries one)
+bench-dates: bench-programs ## past dates on daily prices, the screener and its cursor, against release 0.7.0 and polars (ONLY=dates-fresh tries one)
 	$(COMPARE)
 
 bench-library: AGAINST ?= $(BASE_RELEASE)
 bench-library: ONLY ?= library,app-import
-bench-library: bench-programs ## the library's figures after a tick against the formulas of 0.6.0, and an import against release 0.6.0 (ONLY=library-rsi tries one)
+bench-library: bench-programs ## the library's figures after a tick, and an import, against release 0.7.0 (ONLY=library-rsi tries one)
 	$(COMPARE)
 
 bench-own-writes: AGAINST ?= $(BASE_RELEASE)
 bench-own-writes: ONLY ?= ranking-own-writes
-bench-own-writes: bench-programs ## scenario 3 on three nodes, from a client that also writes, against release 0.6.0
+bench-own-writes: bench-programs ## scenario 3 on three nodes, from a client that also writes, against release 0.7.0
 	$(COMPARE)
 
 .PHONY: bench-fetch
 bench-fetch: ONLY ?= ranking-fetch
-bench-fetch: bench-programs ## the client's CPU time for scenario 3 into Go structs, against the SDK of release 0.6.0 and go-redis
+bench-fetch: bench-programs ## the client's CPU time for scenario 3 into Go structs, against go-redis
 	$(COMPARE)
 
 bench-scenarios: ONLY ?= period,recent,ranking,as-of,period-http,recent-http,ranking-http,as-of-http

@@ -59,9 +59,6 @@ func (m *maker) next() *Query {
 		q.Snapshot.IDs, q.Snapshot.Subjects = m.someIDs(), m.someSubjects(datedSubjects)
 		q.Snapshot.Field, q.Snapshot.Limit = m.ids[0], rankedLimit
 		q.Snapshot.Timestamp = protocol.At(m.date((m.market.From+m.market.To)/2, m.market.To))
-	case PreparedRanking:
-		q.Op = protocol.OpExecute
-		m.prepared(q)
 	case TopicRanking:
 		m.topic(&q.Snapshot)
 	case TopicAtDate:

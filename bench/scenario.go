@@ -18,9 +18,7 @@ const (
 	SnapshotAtDate Scenario = 4 // several subjects at a given date
 	TopicRanking   Scenario = 5 // a whole topic, newest report, by any field, any page
 	TopicAtDate    Scenario = 6 // the same at a given date
-	// PreparedRanking is RankingOfMany as prepared queries; its load needs the dialect Prepared.
-	PreparedRanking Scenario = 7
-	RecentOfAll     Scenario = 8 // thousands of subjects, the most recent reports: an expensive request
+	RecentOfAll    Scenario = 7 // thousands of subjects, the most recent reports: an expensive request
 )
 
 // Parameters of the scenarios.
@@ -65,10 +63,8 @@ func (s Scenario) String() string {
 		return "5 topic"
 	case TopicAtDate:
 		return "6 topic at a date"
-	case PreparedRanking:
-		return "7 prepared ranking"
 	case RecentOfAll:
-		return "8 recent of many"
+		return "7 recent of many"
 	}
 	return fmt.Sprintf("scenario %d", int(s))
 }
@@ -76,7 +72,7 @@ func (s Scenario) String() string {
 // Validate refuses numbers that are not a scenario.
 func (s Scenario) Validate() error {
 	if s < OneSubject || s > RecentOfAll {
-		return fmt.Errorf("bench: scenario %d is not one of 0 to 8", int(s))
+		return fmt.Errorf("bench: scenario %d is not one of 0 to 7", int(s))
 	}
 	return nil
 }
@@ -87,8 +83,6 @@ type Query struct {
 	Snapshot protocol.Snapshot
 	Period   protocol.Period
 	Recent   protocol.Recent
-	List     int             // of an OpExecute: which of the prepared lists
-	Change   protocol.Change // of an OpExecute
 }
 
 // message returns the part that Op names.

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# bench-all.sh [FLAG...]: measures bin/kamaitachi in every benchmark, and replaces the reports in docs/benchmarks. `make bench-all` calls it.
+# bench-all.sh RELEASE [FLAG...]: measures bin/kamaitachi in every benchmark, and replaces the reports in docs/benchmarks.
+# RELEASE is the commit against which the floors are set. `make bench-all` calls it.
 # Each part has its own process, so that no server of an earlier part takes memory or CPU. A missed floor fails the run at its end.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/steps.sh
+readonly release=${1:?usage: $0 RELEASE [FLAG...]}
+shift
 git diff --quiet HEAD || { echo "$0: commit your changes first; the page names the commit that it measures" >&2; exit 2; }
 
 # Without the real prices, some benchmarks would be skipped, and only the last step would fail.
@@ -15,8 +18,7 @@ for flag; do
 done
 [ -f "$prices/us_prices.csv.gz" ] || { echo "$0: $prices has no us_prices.csv.gz; name its directory with ARGS='-prices DIR'" >&2; exit 2; }
 
-# All floors are set against release 0.6.0.
-base=$(scripts/other-build.sh 86ca348b)
+base=$(scripts/other-build.sh "$release")
 
 readonly flags=("$@")
 guard() { step "$1" bin/compare "${@:2}" ${flags[@]+"${flags[@]}"}; }

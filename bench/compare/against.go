@@ -13,13 +13,16 @@ const otherSuffix = " (other build)"
 // againstKey is the key of the ratio between the two builds.
 const againstKey = "against"
 
-const release060 = "0.6.0"
-
 // baseRelease is the release against which all floors are set, so that a run builds only one.
-const baseRelease = release060
+const baseRelease = "0.7.0"
 
 // noWorse returns the ratio to baseRelease that guards a metric against regressions.
-func noWorse(of metric) ratio { return ratio{of: of, floor: 1.1, aim: 1} }
+func noWorse(of metric) ratio {
+	if of.higherIsBetter {
+		return ratio{of: of, floor: 0.95, aim: 1}
+	}
+	return ratio{of: of, floor: 1.05, aim: 1}
+}
 
 // openOther opens the lab of Options.Against, which closes with l, and returns that build's
 // version.

@@ -150,14 +150,14 @@ var (
 		return valueFields(rnd, fmt.Sprintf(more, upToTwice(rnd, 1e8))) + `,"fresh":"10d"`
 	}}
 	pastValueScreen = appScreen{
-		columns: valueColumns, past: true, warmup: 60, firstFreshDay: (*appMarket).firstFreshDay,
+		columns: valueColumns, past: true, warmup: 60,
 		fields: func(rnd *rand.Rand) string { return valueFields(rnd, "") },
 		call: func(rnd *rand.Rand, day int64) string {
 			return fmt.Sprintf(`@["value",{"pe":%s,"cap":%s,"day":%d}]`, upToTwice(rnd, 20), upToTwice(rnd, 1e8), day)
 		},
 	}
 	variedScreen = appScreen{
-		columns: statementColumns, past: true, warmup: 400, firstFreshDay: (*appMarket).firstFreshStatement,
+		columns: statementColumns, past: true, warmup: 400,
 		fields: func(rnd *rand.Rand) string {
 			return statementFields(rnd, fmt.Sprintf("indicator_%03d > %s and indicator_%03d > %s and yoy(indicator_%03d) > %s",
 				7+rnd.IntN(24), upToTwice(rnd, 1e6), 7+rnd.IntN(24), upToTwice(rnd, 1e6), 7+rnd.IntN(8), upToTwice(rnd, -0.1)))

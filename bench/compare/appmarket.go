@@ -26,6 +26,12 @@ const (
 	appPastDays   = 335 // calendar days up to the last day, through which past screens move
 )
 
+// applicationFile is the name of the application's catalog among the files of a market.
+const applicationFile = "application.yaml"
+
+// overdueDays is the default limit of age of a daily table.
+const overdueDays = 14
+
 // appSpec identifies a realistic market.
 type appSpec struct {
 	subjects       int
@@ -52,8 +58,6 @@ type appMarket struct {
 	subjectFiles []string
 	tables       []string
 	live         []liveStock
-	// firstDeclared has the first declare date of any statement, by report date.
-	firstDeclared map[int64]int64
 }
 
 // liveStock is a stock that is neither delisted nor halted, with its last bar.
@@ -91,24 +95,22 @@ func writeAppMarket(dir string, o generator.RealisticOptions, statementsOnly boo
 	if a.Realistic, err = generator.NewRealistic(o); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(a.WriteFiles(a.dir, files...), a.writeCatalogs(applicationCatalog, "where:", o.To.Seconds)); err != nil {
+	if err := errors.Join(a.WriteFiles(a.dir, files...), a.writeCatalog(applicationCatalog)); err != nil {
 		return nil, err
 	}
 	if !statementsOnly {
-		a.survey()
+		a.findLiveStocks()
 	}
 	return a, nil
 }
 
-// survey finds the live stocks and the first declare dates.
-func (a *appMarket) survey() {
-	a.firstDeclared = map[int64]int64{}
+// writeCatalog writes the formulas and screens that the application adds to the market's tables.
+func (a *appMarket) writeCatalog(catalog []byte) error {
+	return os.WriteFile(a.file(applicationFile), catalog, 0o600)
+}
+
+func (a *appMarket) findLiveStocks() {
 	for c := range a.Companies() {
-		for _, s := range c.Statements {
-			if first, ok := a.firstDeclared[s.End]; !ok || s.Declared < first {
-				a.firstDeclared[s.End] = s.Declared
-			}
-		}
 		last := c.Bars[len(c.Bars)-1]
 		if !slices.ContainsFunc(a.Days, func(day int64) bool { return day > last.Day && c.Exchange.IsOpen(day) }) {
 			a.live = append(a.live, liveStock{c.Key, last})
@@ -126,17 +128,6 @@ func (a *appMarket) pastDates() dateSpan {
 func (a *appMarket) firstFreshDay(day int64) int64 {
 	after, _ := slices.BinarySearch(a.Days, day+1)
 	return a.Days[max(after-1, 0)] - overdueDays*protocol.SecondsPerDay
-}
-
-// firstFreshStatement is firstFreshDay for the statements that were known on a day.
-func (a *appMarket) firstFreshStatement(day int64) int64 {
-	newest := int64(0)
-	for date, declared := range a.firstDeclared {
-		if declared <= day {
-			newest = max(newest, date)
-		}
-	}
-	return newest - overdueStatementDays*protocol.SecondsPerDay
 }
 
 // someStocks returns n distinct live stocks. The smallest market has over 90.
@@ -161,11 +152,8 @@ func (l *lab) importApp(ctx context.Context, spec appSpec, a *appMarket) (string
 	if dir, ok := l.app.imported[spec]; ok {
 		return dir, nil
 	}
-	dir, application := l.newDir("market"), "application.yaml"
-	if l.keepsOverdue() {
-		application = freshCatalogFile
-	}
-	if err := l.applyCatalogs(ctx, dir, a.file("catalog.yaml"), a.file(application)); err != nil {
+	dir := l.newDir("market")
+	if err := l.applyCatalogs(ctx, dir, a.file("catalog.yaml"), a.file(applicationFile)); err != nil {
 		return "", err
 	}
 	for _, file := range a.subjectFiles {
@@ -204,8 +192,6 @@ type appNode struct {
 	data  *appMarket
 	web   webClient
 	index uint64 // of the last quotes
-	// keepsOverdue is set if requests must spell out the default limits of age.
-	keepsOverdue bool
 }
 
 // startApp starts a node on a copy of a market. The other arguments are those of startNode and
@@ -231,7 +217,7 @@ func (l *lab) startApp(ctx context.Context, ends *[]func() error, spec appSpec, 
 	}
 	web := l.web(n.Addrs["http"])
 	web.token = token
-	return &appNode{node: n, data: a, web: web, keepsOverdue: l.keepsOverdue()}, n.awaitIdle(ctx)
+	return &appNode{node: n, data: a, web: web}, n.awaitIdle(ctx)
 }
 
 // renewClient gives a node that outlives a benchmark a client whose connections close with the

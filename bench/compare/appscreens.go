@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 
 	"github.com/kamaitachi/kamaitachi/bench"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // appScreen is a screen that the application sends with new constants each time.
@@ -19,10 +18,6 @@ type appScreen struct {
 	call   func(rnd *rand.Rand, day int64) string
 	past   bool // at a new past date each time, as known then
 	warmup int  // requests that fill the time index, whatever their speed
-	// tolerance is the relative difference that its check accepts, if that exceeds rounding errors.
-	tolerance float64
-	// firstFreshDay returns the earliest report day that a past screen accepts by default.
-	firstFreshDay func(a *appMarket, at int64) int64
 }
 
 // pastScreeners is the number of callers of past screens. With more, a node that takes long for
@@ -36,19 +31,10 @@ func (a appScreen) body(rnd *rand.Rand, at int64) string {
 	return fmt.Sprintf(`{%s,"limit":%d}`, a.fields(rnd), screenPage)
 }
 
-// bodyFor is body, with the default limit of age spelt out if a node needs that.
-func (a appScreen) bodyFor(n *appNode, rnd *rand.Rand, at int64) string {
-	if !n.keepsOverdue || a.firstFreshDay == nil {
-		return a.body(rnd, at)
-	}
-	days := (at - a.firstFreshDay(n.data, at)) / protocol.SecondsPerDay
-	return withFields(a.body(rnd, at), fmt.Sprintf(`"fresh":"%dd"`, days))
-}
-
 func (a appScreen) sender(n *appNode) datedCaller {
 	rnd := newRand()
 	return func(ctx context.Context, at int64) error {
-		return n.web.send(ctx, screenRoute, a.bodyFor(n, rnd, at))
+		return n.web.send(ctx, screenRoute, a.body(rnd, at))
 	}
 }
 
@@ -118,11 +104,11 @@ func repeat(ctx context.Context, times int, call caller) error {
 func (a appScreen) check(ctx context.Context, t *trial, n *appNode) error {
 	for i := range int64(checkedScreens) {
 		at := n.data.pastDates().checkTime(i)
-		cells, err := n.web.screenCells(ctx, n.forCheck(a.bodyFor(n, seededRand(at), at)), a.columns)
+		cells, err := n.web.screenCells(ctx, a.body(seededRand(at), at), a.columns)
 		if err != nil {
 			return err
 		}
-		if err := t.agreeWithin(at, cells, max(a.tolerance, maxRelativeError)); err != nil {
+		if err := t.agree(at, cells); err != nil {
 			return err
 		}
 	}

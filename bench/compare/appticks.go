@@ -113,20 +113,8 @@ func (a appScreen) checkAtFixedPrices(ctx context.Context, t *trial, n *appNode)
 	return a.check(ctx, t, n)
 }
 
-// averageScreen returns the screen that checks a formula with an exponential average. Releases
-// start such averages differently. So it takes only long histories, in which the start weighs less
-// than the tolerance, and its order does not depend on the formula.
-func averageScreen(formula string) appScreen {
-	return appScreen{columns: []string{formula}, tolerance: 1e-3, fields: func(rnd *rand.Rand) string {
-		return priceFields("count(close > 0, 400d) > 360 and close > "+upToTwice(rnd, 5), "close", formula)
-	}}
-}
-
 func screensAfterTicks(label, formula string) side {
-	screen, checked := priceScreen(formula), priceScreen(formula)
-	if formula == "rsi" || formula == "macd_signal" {
-		checked = averageScreen(formula)
-	}
+	screen := priceScreen(formula)
 	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
 		n, err := t.sharedApp(ctx)
 		if err != nil {
@@ -136,7 +124,7 @@ func screensAfterTicks(label, formula string) side {
 		if err != nil || label != subject {
 			return m, err
 		}
-		return m, checked.checkAtFixedPrices(ctx, t, n)
+		return m, screen.checkAtFixedPrices(ctx, t, n)
 	}}
 }
 
@@ -218,5 +206,5 @@ func (a *appNode) whileWatched(ctx context.Context, users int, f func(ctx contex
 		return cmp.Or(context.Cause(watching), err)
 	}
 	stop(nil)
-	return a.awaitUnwatched(ctx, a.tick)
+	return a.awaitUnwatched(ctx)
 }

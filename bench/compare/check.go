@@ -92,17 +92,14 @@ const maxRelativeError = 1e-9
 
 // equalRows compares a peer's cells with ours, numbers by value. An empty result proves nothing,
 // and is an error too.
-func equalRows(got, want []string) error { return equalWithin(got, want, maxRelativeError) }
-
-// equalWithin is equalRows for numbers that may differ by a share of their size.
-func equalWithin(got, want []string, tolerance float64) error {
+func equalRows(got, want []string) error {
 	if len(got) != len(want) || len(want) == 0 {
 		return fmt.Errorf("%w: the peer returned %d cells, the node %d", errMismatch, len(got), len(want))
 	}
 	for i := range want {
 		a, errA := strconv.ParseFloat(got[i], 64)
 		b, errB := strconv.ParseFloat(want[i], 64)
-		if same := got[i] == want[i] || errA == nil && errB == nil && math.Abs(a-b) <= tolerance*math.Abs(b); !same {
+		if same := got[i] == want[i] || errA == nil && errB == nil && math.Abs(a-b) <= maxRelativeError*math.Abs(b); !same {
 			return fmt.Errorf("%w: cell %d is %.200q at the peer and %.200q at the node", errMismatch, i+1, got[i], want[i])
 		}
 	}
@@ -122,16 +119,11 @@ func screenCells(r *protocol.ScreenResult) (all []string) {
 
 // agree checks that a result equals that of the first side that was asked about the same date.
 func (t *trial) agree(date int64, result []string) error {
-	return t.agreeWithin(date, result, maxRelativeError)
-}
-
-// agreeWithin is agree with the tolerance of equalWithin.
-func (t *trial) agreeWithin(date int64, result []string, tolerance float64) error {
 	if len(result) == 0 {
 		return errNoRows
 	}
 	if other, ok := t.screened[date]; ok {
-		return equalWithin(result, other, tolerance)
+		return equalRows(result, other)
 	}
 	t.screened[date] = result
 	return nil

@@ -40,13 +40,13 @@ var daySuite = []*benchmark{
 		cached: "ours: columns; peer: the newest values of the formulas",
 		sides:  []side{sideFunc{subject, openDayScreener}, dayLibrary{polarsDatabase}, dayLibrary{servedPolars}, dayLibrary{numpyDatabase}},
 		ratios: []ratio{againstPolars, {key: "served", of: serverCPU, peers: []string{servedPolars.name}}, againstNumPy},
-		builds: ratio{of: serverCPU, floor: 0.8, aim: 0.5},
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "day-cursor", what: "the first page of that screener with a cursor",
 		cached: "columns",
 		sides:  []side{sideFunc{subject, openDayCursors}},
-		builds: ratio{of: serverCPU, floor: 0.5, aim: 0.1},
+		builds: noWorse(serverCPU),
 	},
 	mixBenchmark("day-mix-quiet", 0, ratio{of: serverCPU}),
 	mixBenchmark("day-mix", usualWrites, noWorse(serverCPU)),
@@ -56,7 +56,7 @@ var daySuite = []*benchmark{
 		cached: previousPages,
 		sides:  []side{liveLoad{name: subject, pages: usualPages, writes: usualWrites, perEvent: true}},
 		// A build must not make an event cheaper by sending fewer of them.
-		ratios: []ratio{{key: "events", of: throughput, peers: []string{subject + otherSuffix}, floor: 1}},
+		ratios: []ratio{{key: "events", of: throughput, peers: []string{subject + otherSuffix}, floor: noWorse(throughput).floor}},
 		builds: noWorse(serverCPU),
 	},
 	{

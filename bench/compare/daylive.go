@@ -107,8 +107,7 @@ func (d *dayNode) withPages(ctx context.Context, counts pageCounts, measure func
 		return nil, err
 	}
 	stop(nil)
-	rnd := newRand()
-	if err := d.awaitUnwatched(ctx, func(ctx context.Context) error { return d.writeQuotes(ctx, rnd, len(d.data.live)) }); err != nil {
+	if err := d.awaitUnwatched(ctx); err != nil {
 		return nil, err
 	}
 	return s, d.settle(ctx)

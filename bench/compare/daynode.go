@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -48,41 +47,8 @@ func writeDayMarket(dir string, o generator.RealisticOptions) (_ *appMarket, err
 		}
 		fmt.Fprintf(statuses, "%s,%s\n", c.Key, status)
 	}
-	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), a.writeCatalogs(dayCatalog, "among:", o.To.Seconds))
+	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), a.writeCatalog(dayCatalog))
 }
-
-// freshCatalogFile replaces application.yaml for the releases that keep overdue stocks by default.
-const freshCatalogFile = "fresh.yaml"
-
-// The default limits of age of a daily and of a quarterly table, in days.
-const overdueDays, overdueStatementDays = 14, 550
-
-// writeCatalogs writes an application's catalog, and a copy in which the default universe is spelt
-// out. That applies to the screens that name no stocks, which are those with the given field. The
-// default limit of age counts from the market's last day, but fresh counts from today.
-func (a *appMarket) writeCatalogs(catalog []byte, field string, yesterday int64) error {
-	days := overdueDays + 1 + (protocol.DayStart(yesterday)-a.LastDay())/protocol.SecondsPerDay
-	speltOut := bytes.ReplaceAll(catalog, []byte(field), fmt.Appendf(nil, "fresh: %dd\n        %s", days, field))
-	if !bytes.Contains(catalog, []byte(notDelisted)) {
-		speltOut = bytes.ReplaceAll(speltOut, []byte(field), []byte("among: "+notDelisted+"\n        "+field))
-	}
-	return errors.Join(os.WriteFile(a.file("application.yaml"), catalog, 0o600), os.WriteFile(a.file(freshCatalogFile), speltOut, 0o600))
-}
-
-// forCheck returns a request whose result must equal that of the other build. A release without the
-// default limits of age also keeps delisted stocks, so its screens must leave them out. The
-// measured requests lack this condition, which would only slow that release down.
-func (a *appNode) forCheck(request string) string {
-	if !a.keepsOverdue || !strings.Contains(request, `"where":`) {
-		return request
-	}
-	return withFields(request, fmt.Sprintf(`"among":%q`, notDelisted))
-}
-
-const notDelisted = `status != "delisted"`
-
-// keepsOverdue reports whether the lab's build is a release that has no default limits of age.
-func (l *lab) keepsOverdue() bool { return l.release != "" && l.release <= release060 }
 
 // dayNode is the node of the trading day, which requires tokens.
 type dayNode struct {

@@ -13,39 +13,30 @@ import (
 	"github.com/kamaitachi/kamaitachi/bench"
 )
 
-// The benchmark of Fetch measures an application, which it builds as a module of its own. So the
-// application can link the SDK of a release, and go-redis stays out of our go.mod. The benchmark
-// needs Go and git, and must run inside a clone with its history.
+// The benchmark of Fetch measures an application, which it builds as a module of its own. So
+// go-redis stays out of our go.mod. The benchmark needs Go, and must run inside the source tree.
 
 //go:embed testdata/fetchclient/main.go
 var fetchClientSource []byte
 
 const (
-	ourModule        = "github.com/kamaitachi/kamaitachi"
-	release060Commit = "86ca348b"
-	goRedisVersion   = "v9.24.1"
-
-	oldSDKLabel  = "SDK " + release060
-	goRedisLabel = "go-redis GET and msgpack"
+	ourModule      = "github.com/kamaitachi/kamaitachi"
+	goRedisVersion = "v9.24.1"
+	goRedisLabel   = "go-redis GET and msgpack"
 )
 
-// fetchBenchmark limits the CPU time that an application spends on a ranking as structs. Both SDKs
-// ask the same node.
+// fetchBenchmark measures the CPU time that an application spends on a ranking as structs.
 var fetchBenchmark = &benchmark{
 	name: "ranking-fetch", what: "scenario 3 into Go structs, from 32 callers", parts: loadParts, alone: true,
 	cached: "ours: sort order, and the queries come from a fixed set; peer: the response",
-	sides:  []side{fetcher{name: subject}, fetcher{name: oldSDKLabel, commit: release060Commit}, fetcher{name: goRedisLabel, redis: true}},
-	ratios: []ratio{
-		{key: "sdk", of: clientCPU, peers: []string{oldSDKLabel}, floor: 0.6, aim: 0.35},
-		{key: "go-redis", of: clientCPU, peers: []string{goRedisLabel}},
-	},
+	sides:  []side{fetcher{name: subject}, fetcher{name: goRedisLabel, redis: true}},
+	ratios: []ratio{{key: "go-redis", of: clientCPU, peers: []string{goRedisLabel}}},
 }
 
 // fetcher is a process of testdata/fetchclient.
 type fetcher struct {
-	name   string
-	commit string // If it is empty, the SDK is that of the working tree.
-	redis  bool   // The rankings are read from Redis.
+	name  string
+	redis bool // The rankings are read from Redis.
 }
 
 func (f fetcher) label() string { return f.name }
@@ -64,7 +55,7 @@ func (f fetcher) open(ctx context.Context, t *trial) (meter, error) {
 		t.notePeer("go-redis", goRedisVersion)
 		addresses, server = append(addresses, store.Addr()), store.PID()
 	}
-	program, err := t.buildFetchClient(ctx, f.commit)
+	program, err := t.buildFetchClient(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -101,12 +92,12 @@ func fetchFor(application *shell, server int, d time.Duration) (*sample, error) 
 	return &sample{Outcome: o}, err
 }
 
-// buildFetchClient builds the application with the SDK of a commit, or of the working tree if
-// commit is empty. It returns the path of the program.
-func (l *lab) buildFetchClient(ctx context.Context, commit string) (string, error) {
-	sdk, err := l.sdkSource(ctx, commit)
+// buildFetchClient builds the application with the SDK of the working tree, and returns the path of
+// the program.
+func (l *lab) buildFetchClient(ctx context.Context) (string, error) {
+	sdk, err := l.output(ctx, "go", "list", "-m", "-f", "{{.Dir}}", ourModule)
 	if err != nil {
-		return "", absent("the source of the SDK needs go, git, and a clone with its history as the working directory: %w", err)
+		return "", absent("the SDK needs go, and its source tree as the working directory: %w", err)
 	}
 	dir := l.newDir("fetchclient")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -121,19 +112,4 @@ func (l *lab) buildFetchClient(ctx context.Context, commit string) (string, erro
 	}
 	_, err = l.output(ctx, "go", "-C", dir, "build", "-mod=mod", "-buildvcs=false", "-trimpath", ".")
 	return filepath.Join(dir, "fetchclient"), err
-}
-
-// sdkSource returns a directory with the module of a commit, or the working tree if commit is
-// empty.
-func (l *lab) sdkSource(ctx context.Context, commit string) (string, error) {
-	tree, err := l.output(ctx, "go", "list", "-m", "-f", "{{.Dir}}", ourModule)
-	if err != nil || commit == "" {
-		return tree, err
-	}
-	dir := l.newDir("sdk")
-	if _, err := l.output(ctx, "git", "clone", "--quiet", "--shared", "--no-checkout", tree, dir); err != nil {
-		return "", err
-	}
-	_, err = l.output(ctx, "git", "-C", dir, "checkout", "--quiet", commit)
-	return dir, err
 }

@@ -25,7 +25,7 @@ type Options struct {
 	Scale    float64 // multiplies the data sizes of the large suite and the lists of the trading day; default 1
 
 	Program   string // path of kamaitachi, for nodes and built-in peers. Required
-	Against   string // path of another kamaitachi; floors are judged if it is release 0.6.0
+	Against   string // path of another kamaitachi; floors are judged if it is the previous release
 	Redis     string // path of redis-server; default the one on PATH
 	Valkey    string // path of valkey-server; default the one on PATH
 	Tarantool string // path of tarantool; default the one on PATH

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench"
-	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -24,21 +23,17 @@ var ownWritesBenchmark = &benchmark{
 	name: "ranking-own-writes", what: "scenario 3 on three nodes, with ten writes a second from the same client",
 	cached: "sort order; the queries come from a fixed set", alone: true,
 	sides:  []side{sideFunc{subject, openOwnWrites}},
-	builds: ratio{of: throughput, floor: 0.9, aim: 1},
+	builds: noWorse(throughput),
 }
 
 // openOwnWrites measures rankings through one client that also writes. Both builds are measured
-// with the SDK of this build. With AnyAge, it routes and encodes reads as that of release 0.6.0.
+// with the SDK of this build.
 func openOwnWrites(ctx context.Context, t *trial) (meter, error) {
 	c, err := t.clusterWithMarket(ctx)
 	if err != nil {
 		return nil, err
 	}
 	n := c.first
-	var opts []client.CallOption
-	if t.release == release060 {
-		opts = append(opts, client.AnyAge())
-	}
 	next, queries := bench.Queries(bench.RankingOfMany, n.market, 1, &bench.Deck{}), make([]protocol.Snapshot, ownWritesQueries)
 	for i := range queries {
 		if err := queries[i].Decode(next().Snapshot.AppendTo(nil)); err != nil { // the generator reuses its memory
@@ -48,7 +43,7 @@ func openOwnWrites(ctx context.Context, t *trial) (meter, error) {
 	reader := func() caller {
 		var r protocol.Result
 		return func(ctx context.Context) error {
-			return n.sdk.Snapshot(ctx, &queries[rand.IntN(len(queries))], &r, opts...)
+			return n.sdk.Snapshot(ctx, &queries[rand.IntN(len(queries))], &r)
 		}
 	}
 	round := func(ctx context.Context) (*sample, error) {

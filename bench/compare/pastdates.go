@@ -23,28 +23,30 @@ const (
 
 // datesSuite reads the market of the trading day at past dates. No time repeats.
 var datesSuite = []*benchmark{
-	freshValues.benchmark("dates-fresh", "P/E and market value at a new date, with fresh", 0.3, 0.15),
-	libraryValues.benchmark("dates-library", "the example's P/E, which reads last(close, 5d), at a new date", 0.25, 0.1),
-	topicRanking.benchmark("dates-ranking", "a ranking of a topic by P/E at a new date", 0.2, 0.06),
-	pastScreener.benchmark("dates-screener", "the example's screener at a new date, with its windows", 0.5, 0.1),
-	formulaChart.benchmark("dates-chart", "a chart of the example's P/E for a year", 0.33, 0.1),
+	freshValues.benchmark("dates-fresh", "P/E and market value at a new date, with fresh"),
+	libraryValues.benchmark("dates-library", "the example's P/E, which reads last(close, 5d), at a new date"),
+	topicRanking.benchmark("dates-ranking", "a ranking of a topic by P/E at a new date"),
+	pastScreener.benchmark("dates-screener", "the example's screener at a new date, with its windows"),
+	formulaChart.benchmark("dates-chart", "a chart of the example's P/E for a year"),
 	{
 		name: "dates-memory", what: "the node's RSS after those loads and the screener", rounds: DefaultLargeRounds,
 		cached: "what those loads left",
 		sides:  []side{sideFunc{subject, openDatesMemory}},
-		builds: ratio{of: size, floor: 1.25, aim: 1},
+		builds: noWorse(size),
 	},
 	{
 		name: "dates-quote", what: "a quote after rankings by P/E at new dates", alone: true, parts: 3,
 		cached: "what the rankings left",
 		sides:  []side{quotesAfterRankings(subject, 40), quotesAfterRankings(noRankingsLabel, 0)},
 		ratios: []ratio{{key: "before", of: serverCPU, peers: []string{noRankingsLabel}, floor: 1.5, aim: 1}},
+		builds: noWorse(serverCPU),
 	},
 	{
 		name: "dates-new-day", what: "the first 50 screens of dates-fresh after a new day's bars", alone: true,
 		cached: "the time index from before the bars",
 		sides:  []side{screensAfterBars(subject, true), screensAfterBars(noNewDayLabel, false)},
 		ratios: []ratio{{key: "before", of: serverCPU, peers: []string{noNewDayLabel}, floor: 1.5, aim: 1}},
+		builds: noWorse(serverCPU),
 	},
 }
 
@@ -87,9 +89,9 @@ func valuesAtDate(pe, value string) pastLoad {
 // withFields adds fields to a JSON object that is not empty.
 func withFields(object, fields string) string { return "{" + fields + "," + object[1:] }
 
-func (p pastLoad) benchmark(name, what string, floor, aim float64) *benchmark {
+func (p pastLoad) benchmark(name, what string) *benchmark {
 	return &benchmark{name: name, what: what, cached: timeIndexCached, sides: []side{sideFunc{subject, p.open}},
-		builds: ratio{of: serverCPU, floor: floor, aim: aim}}
+		builds: noWorse(serverCPU)}
 }
 
 func (p pastLoad) caller(n *appNode) caller {
@@ -105,7 +107,7 @@ func (p pastLoad) check(ctx context.Context, t *trial, n *appNode) error {
 	outcome := errNoRows
 	for i := range int64(checkedScreens) {
 		at := n.data.pastDates().checkTime(i)
-		rows, err := n.web.rows(ctx, p.route, n.forCheck(p.body(n.data, seededRand(at), at)))
+		rows, err := n.web.rows(ctx, p.route, p.body(n.data, seededRand(at), at))
 		switch {
 		case err == nil:
 			outcome = nil

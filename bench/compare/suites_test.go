@@ -55,9 +55,9 @@ func TestFloorsCompareTheCPUOfTwoBuilds(t *testing.T) {
 		}
 		got[b.name] = p.ratios[0].floor
 	}
-	want := map[string]float64{"ranking": 1.1, "period": 1.1, "recent": 1.1, "as-of": 1.1, "ranking-http": 1.1, "ranking-wide": 1.1,
-		"screen-newest": 1.1, "screen-past": 1.1, "screen-periods": 1.1, "screen-groups": 1.1, "writes": 1.1, "import-offline": 1.1,
-		"import-cluster": 1.1, "screen-past-new": 1.1}
+	want := map[string]float64{"ranking": 1.05, "period": 1.05, "recent": 1.05, "as-of": 1.05, "ranking-http": 1.05, "ranking-wide": 1.05,
+		"screen-newest": 1.05, "screen-past": 1.05, "screen-periods": 1.05, "screen-groups": 1.05, "writes": 1.05, "import-offline": 1.05,
+		"import-cluster": 1.05, "screen-past-new": 1.05}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -85,22 +85,23 @@ func floorsAgainst(t *testing.T, release string, only ...string) map[string]floa
 }
 
 func TestFloorsAreJudgedOnlyAgainstTheirRelease(t *testing.T) {
-	only := []string{"recent", "trading-tick", "start", "day-live", "day-gateway", libraryGroup}
-	want := map[string]float64{"day-gateway/nginx": 1.2, "library-pe/baseline": 1.3, "library-return/baseline": 1.3, "library-rsi/baseline": 1.3}
-	if got := floorsAgainst(t, "0.5.0", only...); !maps.Equal(got, want) {
+	only := []string{"recent", "trading-tick", "start", "day-live", "day-gateway", "library-pe"}
+	want := map[string]float64{"day-gateway/nginx": 1.2}
+	if got := floorsAgainst(t, "0.1.0", only...); !maps.Equal(got, want) {
 		t.Errorf("against another release: got %v, want %v", got, want)
 	}
-	maps.Copy(want, map[string]float64{"recent/against": 1.1, "trading-tick/against": 1.1, "start/against": 1.1, "day-live/against": 1.1,
-		"day-live/events": 1})
+	maps.Copy(want, map[string]float64{"recent/against": 1.05, "trading-tick/against": 1.05, "start/against": 1.05, "day-live/against": 1.05,
+		"day-live/events": 0.95, "library-pe/against": 1.05})
 	if got := floorsAgainst(t, baseRelease, only...); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
 func TestFloorsOfPastDatesAndTheScreener(t *testing.T) {
-	want := map[string]float64{"app-past/polars": 1, "app-past/against": 1.1, "day-screener/against": 0.8, "day-cursor/against": 0.5,
-		"dates-fresh/against": 0.3, "dates-library/against": 0.25, "dates-ranking/against": 0.2, "dates-screener/against": 0.5,
-		"dates-chart/against": 0.33, "dates-memory/against": 1.25, "dates-quote/before": 1.5, "dates-new-day/before": 1.5}
+	want := map[string]float64{"app-past/polars": 1, "dates-quote/before": 1.5, "dates-new-day/before": 1.5}
+	for _, name := range append(names(datesSuite), "app-past", "day-screener", "day-cursor") {
+		want[name+"/against"] = 1.05
+	}
 	if got := floorsAgainst(t, baseRelease, datesGroup, "app-past", "day-screener", "day-cursor"); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

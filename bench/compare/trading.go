@@ -38,6 +38,7 @@ var printedFigures = []string{deliveredFigure, bareFigure, perCoreFigure, heapFi
 
 var (
 	otherLabels   = []string{subject + otherSuffix}
+	noMoreCPU     = ratio{key: againstKey, of: serverCPU, peers: otherLabels, floor: noWorse(serverCPU).floor, aim: 1}
 	publishLabels = []string{publish{store: redisStore}.label(), publish{store: valkeyStore}.label()}
 
 	nativeWatches = watchLoad{lists: someLists, conns: sharedConns, stream: nativeStream}
@@ -51,7 +52,7 @@ var tradingSuite = []*benchmark{
 		name: "trading-tick", what: "one tick, per row", cached: nothingCached, alone: true,
 		sides: []side{sideFunc{subject, openTicks}, otherBuild{sideFunc{subject, openTicks}}, storedTicks{redisStore}, storedTicks{valkeyStore}},
 		ratios: []ratio{
-			{key: againstKey, of: serverCPU, peers: otherLabels, floor: 1.1, aim: 1},
+			noMoreCPU,
 			{key: "hset", of: serverCPU, peers: []string{storedTicks{redisStore}.label(), storedTicks{valkeyStore}.label()}, aim: 1},
 		},
 	},
@@ -73,7 +74,7 @@ var tradingSuite = []*benchmark{
 		sides: []side{sseWatches, otherBuild{sseWatches},
 			watchLoad{name: "50 streams", lists: someLists, conns: sharedConns, stream: v2Stream}},
 		ratios: []ratio{
-			{key: againstKey, of: serverCPU, peers: otherLabels, floor: 1.1, aim: 1},
+			noMoreCPU,
 			{key: "shared", of: serverCPU, peers: []string{"50 streams"}},
 		},
 	},
@@ -87,7 +88,7 @@ var tradingSuite = []*benchmark{
 		sides: []side{nativeWatches, otherBuild{nativeWatches},
 			watchLoad{name: "as screens", lists: someLists, conns: sharedConns, stream: nativeStream, screens: true}},
 		ratios: []ratio{
-			{key: againstKey, of: serverCPU, peers: otherLabels, floor: 1.1, aim: 1},
+			noMoreCPU,
 			{key: "screens", of: serverCPU, peers: []string{"as screens"}},
 		},
 	},

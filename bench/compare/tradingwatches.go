@@ -108,19 +108,13 @@ func (w watchLoad) meter(t *trial, server *child.Process, measure func(context.C
 			err = c.check(ctx)
 		}
 		return s, cmp.Or(context.Cause(ctx), err)
-	}, func(ctx context.Context) error { return n.awaitUnwatched(ctx, n.tick) })
+	}, n.awaitUnwatched)
 }
 
-// awaitUnwatched waits until the node has no watches. It ticks meanwhile, because a node up to
-// release 0.5.0 notices a closed SSE connection only when it writes to it.
-func (n *node) awaitUnwatched(ctx context.Context, tick caller) error {
-	ticked := time.Now()
+// awaitUnwatched waits until the node has no watches.
+func (n *node) awaitUnwatched(ctx context.Context) error {
 	return awaitState(ctx, "the node has no watches", func() (bool, error) {
 		open, err := n.stat(ctx, "watchers")
-		if err == nil && open > 0 && time.Since(ticked) > tickPeriod/5 {
-			err = tick(ctx)
-			ticked = time.Now()
-		}
 		return open == 0, err
 	})
 }

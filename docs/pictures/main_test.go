@@ -51,7 +51,7 @@ func TestIncompleteReportsAreRejected(t *testing.T) {
 }
 
 func TestMissingBenchmarksAreNamed(t *testing.T) {
-	for _, name := range []string{"day-mix", "day-live", "day-screeners", "library-rsi"} {
+	for _, name := range []string{"day-mix", "day-live", "day-screeners", "app-tick-rsi"} {
 		run := load(t, os.DirFS("../.."))
 		*results(run.Contests).benchmark(name) = compare.ContestResult{}
 		if _, err := pageSections(run, nil); err == nil || !strings.Contains(err.Error(), name) {

@@ -36,7 +36,6 @@ var pageTables = map[string][]rows{
 		{httpPush, "day-live day-live-busy"},
 		{noRequests, "day-memory"},
 	},
-	"library": {{plainHTTP, "library-pe library-return library-rsi"}},
 	"application": {
 		{plainHTTP, "app-screener app-sectors app-filters app-repeated app-past app-adjusted app-chart"},
 		{plainHTTP, "app-tick-rsi app-tick-macd app-tick-volatility app-tick-beta"},

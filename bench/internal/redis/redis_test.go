@@ -79,7 +79,6 @@ type world struct {
 	node   *client.Client
 	redis  *Server
 	market *bench.Market
-	orders map[string][]string
 }
 
 const marketSubjects = 300
@@ -147,10 +146,6 @@ func (w *world) fill(t *testing.T) {
 		t.Fatalf("%d rows, want %d", all.Rows(), marketSubjects)
 	}
 	if err := Fill(t.Context(), w.redis.Addr(), &all); err != nil {
-		t.Fatal(err)
-	}
-	var err error
-	if w.orders, err = AskOrders(t.Context(), w.redis.Addr(), w.market.IDs); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -233,27 +228,6 @@ func TestLuaRanksAListLikeANode(t *testing.T) {
 		}
 		if diff := cmp.Diff(w.ours(t, &q.Snapshot), got); diff != "" {
 			t.Errorf("%s: the node, and the script:\n%s", name, diff)
-		}
-	})
-}
-
-func TestZsetRanksATopicLikeANode(t *testing.T) {
-	w := openWorld(t)
-	w.queries(func(name string, q *bench.Query) {
-		q.Snapshot.Topic = w.market.Topic
-		all, err := texts(w.ask(t, &Zset{Orders: w.orders}, q))
-		if err != nil {
-			t.Fatal(err)
-		}
-		width := len(q.Snapshot.IDs)
-		rows := len(all) / (1 + width)
-		var got []string
-		for row := range rows {
-			got = append(got, all[row])
-			got = append(got, all[rows+row*width:rows+(row+1)*width]...)
-		}
-		if diff := cmp.Diff(w.ours(t, &q.Snapshot), got); diff != "" {
-			t.Errorf("%s: the node, and the sorted set:\n%s", name, diff)
 		}
 	})
 }

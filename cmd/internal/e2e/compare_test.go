@@ -107,7 +107,7 @@ func TestBenchCompareNamesMissingPeersAndBothBuilds(t *testing.T) {
 	t.Parallel()
 	none := filepath.Join(t.TempDir(), "none")
 	release := filepath.Join(t.TempDir(), "release") // this build, with the version that the floor is against
-	script := "#!/bin/sh\nif [ \"$1\" = version ]; then echo kamaitachi 0.6.0; exit; fi\nexec '" + kamaitachi(t) + "' \"$@\"\n"
+	script := "#!/bin/sh\nif [ \"$1\" = version ]; then echo kamaitachi 0.7.0; exit; fi\nexec '" + kamaitachi(t) + "' \"$@\"\n"
 	if err := os.WriteFile(release, []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -116,11 +116,11 @@ func TestBenchCompareNamesMissingPeersAndBothBuilds(t *testing.T) {
 	if l := lines[0]; l.ID != "recent/get" || l.Verdict != compare.NotMeasured || !strings.Contains(l.Why, "Redis is not installed") {
 		t.Errorf("the ratio against missing peers is %+v", l)
 	}
-	if l := lines[len(lines)-1]; l.ID != "recent/against" || l.Must != 1.1 || l.Verdict == compare.Shown {
+	if l := lines[len(lines)-1]; l.ID != "recent/against" || l.Must != 1.05 || l.Verdict == compare.Shown {
 		t.Errorf("the ratio against the build %q is %+v", r.Against, l)
 	}
-	if want := must(t, "version"); "kamaitachi "+r.Version+"\n" != want || r.Against != "kamaitachi 0.6.0" {
-		t.Errorf("the report names the builds %q and %q, want %q and release 0.6.0", r.Version, r.Against, want)
+	if want := must(t, "version"); "kamaitachi "+r.Version+"\n" != want || r.Against != "kamaitachi 0.7.0" {
+		t.Errorf("the report names the builds %q and %q, want %q and release 0.7.0", r.Version, r.Against, want)
 	}
 }
 

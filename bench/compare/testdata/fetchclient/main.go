@@ -1,5 +1,4 @@
-// Command fetchclient is the application of the benchmark ranking-fetch, which builds it with the
-// SDK of each version that it compares.
+// Command fetchclient is the application of the benchmark ranking-fetch.
 //
 //	fetchclient NODE [REDIS]
 //
