@@ -316,8 +316,15 @@ bench: bench-programs ## this build against its peers, in about 12 minutes (AGAI
 	$(COMPARE)
 
 bench-floors: AGAINST ?= $(BASE_RELEASE)
-bench-floors: bench-programs ## only the floors against release 0.7.0, without peers, in about 3 minutes
+bench-floors: bench-programs ## only the floors against release 0.7.0, without peers (ONLY=ranking,day-screener selects any rows that have one)
 	$(COMPARE) -floors
+
+.PHONY: bench-instructions
+bench-instructions: AGAINST ?= $(BASE_RELEASE)
+bench-instructions: ONLY ?= instructions
+bench-instructions: bench-programs ## the instructions of the four scenarios and of the example's requests; fails at 3 % more than AGAINST
+	@command -v valgrind >/dev/null || { echo 'valgrind is not installed; make bench-peers installs it' >&2; exit 1; }
+	$(COMPARE)
 
 bench-large: bench-programs nats-server ## the benchmarks on large data (ONLY=name ARGS='-scale 0.1' tries one)
 	$(COMPARE) -large-rows
@@ -344,7 +351,7 @@ bench-application: bench-programs ## an application's requests against release 0
 
 bench-day: AGAINST ?= $(BASE_RELEASE)
 bench-day: ONLY ?= day
-bench-day: bench-programs ## the example's trading day against release 0.7.0 and the peers, in about 8 minutes (ONLY=day-screener tries one)
+bench-day: bench-programs ## the example's trading day against release 0.7.0 and the peers (ONLY=day-screener tries one)
 	$(COMPARE)
 
 .PHONY: bench-dates

@@ -115,7 +115,9 @@ func (r *run) drive(ctx context.Context) (*Outcome, error) {
 	server, own := processCPU(r.load.ServerPID), processCPU(os.Getpid())
 	start := time.Now()
 	err = work(start)
-	o := Outcome{Elapsed: time.Since(start), ServerCPU: processCPU(r.load.ServerPID) - server, ClientCPU: processCPU(os.Getpid()) - own}
+	o := Outcome{Elapsed: time.Since(start), ClientCPU: processCPU(os.Getpid()) - own}
+	time.Sleep(r.load.Settle)
+	o.ServerCPU = processCPU(r.load.ServerPID) - server
 	close(finished)
 	if err != nil {
 		return nil, err

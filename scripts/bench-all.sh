@@ -36,7 +36,7 @@ publish day -only day -against "$base"
 publish library -only library,app-import -against "$base"
 publish dates -only dates -against "$base"
 guard trading-floors -only trading-tick,trading-sse,trading-native -against "$base"
-guard other-floors -floors -time 1s -only trading-latency,feed-idle-poll,windows-past,research-panel,research-ranks -against "$base"
+guard other-floors -floors -only trading-latency,feed-idle-poll,windows-past,research-panel,research-ranks -against "$base"
 guard own-writes -only ranking-own-writes -against "$base"
 guard fetch -only ranking-fetch
 guard steady -only trading-steady

@@ -7,7 +7,7 @@ dir=${1:?usage: $0 DIR}
 . "$(dirname "$0")/debian.sh"
 
 missing=()
-for program in redis-server haproxy nginx tarantool sqlite3 postgresql; do
+for program in redis-server haproxy nginx tarantool sqlite3 valgrind postgresql; do
 	case $program in
 	postgresql) command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || missing+=(postgresql) ;;
 	*) PATH=$PATH:/usr/sbin command -v "$program" >/dev/null || missing+=("$program") ;;

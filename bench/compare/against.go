@@ -63,10 +63,13 @@ func (l *lab) versionOf(ctx context.Context, program string) (string, error) {
 func (b *benchmark) planned(l *lab) *benchmark {
 	p := *b
 	p.ratios = slices.Clone(b.ratios)
+	p.builds = ratio{}
 	if b.hasTwin(l.other) {
 		twin := otherBuild{b.sides[0]}
 		builds := b.ratioToOther()
 		builds.key, builds.peers = againstKey, []string{twin.label()}
+		builds.sliced = builds.sliced && l.other != nil
+		p.builds = builds
 		p.sides = []side{b.sides[0], twin}
 		if l.o.Floors {
 			p.ratios = slices.DeleteFunc(p.ratios, func(r ratio) bool { return !r.comparesBuilds() })
@@ -77,7 +80,7 @@ func (b *benchmark) planned(l *lab) *benchmark {
 	}
 	for i := range p.ratios {
 		r := &p.ratios[i]
-		if r.comparesBuilds() && r.floor != 0 && l.other != nil && l.other.release != baseRelease {
+		if r.comparesBuilds() && r.floor != 0 && !r.anyBuild && l.other != nil && l.other.release != baseRelease {
 			r.floor, r.aim = 0, 0
 			r.unjudged = "not judged: the floor is against release " + baseRelease + ", and the other build is " + l.other.release
 		}
@@ -121,5 +124,6 @@ func (o otherBuild) open(ctx context.Context, t *trial) (meter, error) {
 	options.Program = options.Against
 	t.other.o, t.other.core, t.other.sampleFile = &options, t.core, t.sampleFile
 	t.ends = append(t.ends, t.other.endTrial)
-	return o.side.open(ctx, &trial{lab: t.other, half: t.half, screened: t.screened}) // open loops share one rate
+	// The builds share the rate of an open loop, the results to agree on, and the size of a slice.
+	return o.side.open(ctx, &trial{lab: t.other, half: t.half, screened: t.screened, slices: t.slices})
 }

@@ -28,13 +28,13 @@ var applicationSuite = []*benchmark{
 		cached: "ours: columns; peer: the newest values of the formulas",
 		sides:  append([]side{sideFunc{subject, savedScreener.open}}, savedScreener.libraries()...),
 		ratios: []ratio{againstPolars, againstNumPy},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "app-sectors", what: "P/E and market value in dollars, in three sectors, with fresh",
 		cached: "columns",
 		sides:  []side{sideFunc{subject, sectorScreen.open}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "app-watch", what: "the screener watched with each user's own max_pe, per user and tick",
@@ -66,13 +66,13 @@ var applicationSuite = []*benchmark{
 			{key: "polars", of: serverCPU, peers: againstPolars.peers, floor: 1, aim: 0.5},
 			{key: "numpy", of: serverCPU, peers: againstNumPy.peers},
 		},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "app-variety", what: "new dates, with filters chosen among 28 indicators and 8 yoy",
 		cached: "as much of the time index as fits",
 		sides:  []side{sideFunc{subject, variedScreen.open}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "app-scale", what: "new dates with yoy and ttm on 50,000 stocks, per 5,000 stocks", alone: true, rounds: DefaultLargeRounds,
@@ -105,13 +105,13 @@ var applicationSuite = []*benchmark{
 		name: "app-calendars-tick", what: "a tick of all stocks, with a calendar for each of three exchanges",
 		cached: nothingCached,
 		sides:  []side{withCalendars(openStockTicks)},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "app-calendars-ranking", what: "scenario 3 over HTTP, with a calendar for each of three exchanges",
 		cached: "sort order",
 		sides:  []side{withCalendars(openListRankings)},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "app-memory", what: "a node's RSS after the loads of app-screener, app-sectors and app-watch", rounds: DefaultLargeRounds,
@@ -127,7 +127,7 @@ func afterTickBenchmark(name, formula, title string) *benchmark {
 		cached: "what the screen before the tick left",
 		sides:  []side{screensAfterTicks(subject, formula), screensAfterTicks(byPELabel, "pe")},
 		ratios: []ratio{{key: "pe", of: serverCPU, peers: []string{byPELabel}, aim: 2}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	}
 }
 

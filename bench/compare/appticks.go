@@ -57,9 +57,13 @@ func (c caller) then(next caller) caller {
 }
 
 // medianStep alternates between prepare and step for a round, and returns the step with the median
-// CPU time. A mean would charge the flushes and compactions of all writes to one side.
+// CPU time. A mean would charge the flushes and compactions of all writes to one side. A slice is a
+// single step.
 func (t *trial) medianStep(ctx context.Context, n *appNode, prepare, step caller) (*sample, error) {
 	steps := make([]*sample, max(1, t.o.Time*stepsPerSecond/time.Second))
+	if t.slices != nil {
+		steps = steps[:1]
+	}
 	for i := range steps {
 		if err := prepare(ctx); err != nil {
 			return nil, err
@@ -69,7 +73,7 @@ func (t *trial) medianStep(ctx context.Context, n *appNode, prepare, step caller
 			began := time.Now()
 			err := step(ctx)
 			took = time.Since(began)
-			return cmp.Or(err, pause.For(ctx, time.Millisecond)) // the CPU clock of a thread lags until it sleeps
+			return cmp.Or(err, pause.For(ctx, clockLag))
 		})
 		if err != nil {
 			return nil, err

@@ -39,6 +39,9 @@ type ratio struct {
 	inverse    bool     // the peer's value is divided by the subject's: "30 x cheaper"
 	floor, aim float64  // 0 = none
 	unjudged   string   // why this run has removed floor and aim
+	sliced     bool     // The two builds are measured in paired slices instead of rounds.
+	strict     bool     // Any miss of the floor fails, without the tolerance for noise.
+	anyBuild   bool     // The floor is judged against any other build, not only against baseRelease.
 }
 
 // atMost reports whether lower values of the ratio are better.
@@ -97,12 +100,12 @@ type sample struct {
 	figures map[string][]float64
 }
 
-// note adds a value to a figure.
-func (s *sample) note(name string, value float64) {
+// note adds values to a figure.
+func (s *sample) note(name string, values ...float64) {
 	if s.figures == nil {
 		s.figures = map[string][]float64{}
 	}
-	s.figures[name] = append(s.figures[name], value)
+	s.figures[name] = append(s.figures[name], values...)
 }
 
 // trial is the state that the sides of a running benchmark share.
@@ -116,6 +119,9 @@ type trial struct {
 	half      *halfLoad          // of the sides that are open loops
 	screened  map[int64][]string // the results on which sides must agree, by date
 	earlier   *sample            // of steadyBenchmark
+	// slices is set while the two builds are opened and compared in slices. A meter then measures one
+	// slice instead of a round.
+	slices *slicing
 }
 
 // scaled returns a data size of the large suite, reduced by Options.Scale.

@@ -18,15 +18,22 @@ type caller func(ctx context.Context) error
 // for each goroutine would miss the CPU caches on every call.
 const recordedAtOnce = 64
 
-// callers measures goroutines that call a server, each as soon as it has its answer, for about the
-// time d and at least once. next returns the caller of a new goroutine.
-func callers(ctx context.Context, goroutines int, d time.Duration, pids []int, next func() caller) (*bench.Outcome, error) {
+// extent is the length of a measurement: a number of calls, or a time if that number is 0.
+type extent struct {
+	calls int
+	time  time.Duration
+}
+
+// callers measures goroutines that call a server, each as soon as it has its answer. If the extent
+// is a time, each calls at least once. next returns the caller of a new goroutine.
+func callers(ctx context.Context, goroutines int, length extent, pids []int, next func() caller) (*bench.Outcome, error) {
 	o := &bench.Outcome{Latency: bench.NewLatency()}
 	var (
-		wg     sync.WaitGroup
-		mu     sync.Mutex
-		stop   atomic.Bool
-		failed error
+		wg      sync.WaitGroup
+		mu      sync.Mutex
+		stop    atomic.Bool
+		claimed atomic.Int64
+		failed  error
 	)
 	record := func(took []time.Duration, err error) {
 		mu.Lock()
@@ -36,16 +43,22 @@ func callers(ctx context.Context, goroutines int, d time.Duration, pids []int, n
 			_ = o.Latency.RecordValue(max(1, t.Microseconds()))
 		}
 	}
+	mayCall := func(isFirst bool) bool {
+		if length.calls > 0 {
+			return claimed.Add(1) <= int64(length.calls)
+		}
+		return isFirst || !stop.Load()
+	}
 	used, known := cpuOf(pids)
 	start := time.Now()
-	timer := time.AfterFunc(d, func() { stop.Store(true) })
+	timer := time.AfterFunc(length.time, func() { stop.Store(true) })
 	defer timer.Stop()
 	for range goroutines {
 		call := next()
 		wg.Go(func() {
 			took := make([]time.Duration, 0, recordedAtOnce)
 			var err error
-			for began := time.Duration(0); err == nil && (began == 0 || !stop.Load()) && ctx.Err() == nil; {
+			for began := time.Duration(0); err == nil && mayCall(began == 0) && ctx.Err() == nil; {
 				err = call(ctx)
 				now := time.Since(start)
 				if took, began = append(took, now-began), now; len(took) == cap(took) {
@@ -58,6 +71,9 @@ func callers(ctx context.Context, goroutines int, d time.Duration, pids []int, n
 	}
 	wg.Wait()
 	o.Elapsed = time.Since(start)
+	if length.calls > 0 {
+		time.Sleep(clockLag) // Such a measurement is short enough for the lag to matter.
+	}
 	if after, still := cpuOf(pids); known && still {
 		o.ServerCPU = after - used
 	}
@@ -77,13 +93,26 @@ func cpuOf(pids []int) (used time.Duration, known bool) {
 	return used, len(pids) > 0
 }
 
-// callersMeter warms the servers up and returns the function that measures callers for the time d.
+// callersMeter warms the servers up and returns the function that measures callers for the time d,
+// or for a slice.
 func (t *trial) callersMeter(ctx context.Context, goroutines int, d time.Duration, pids []int, next func() caller) (meter, error) {
-	if _, err := callers(ctx, goroutines, max(d/2, minWarmup), pids, next); err != nil {
+	warmup := extent{time: max(d/2, minWarmup)}
+	if t.slices != nil {
+		warmup.calls = t.slices.warmup
+	}
+	warm, err := callers(ctx, goroutines, warmup, pids, next)
+	if err != nil {
 		return nil, err
 	}
+	if t.slices != nil {
+		t.slices.calibrate(warm, goroutines)
+	}
 	return func(ctx context.Context) (*sample, error) {
-		o, err := callers(ctx, goroutines, d, pids, next)
+		length := extent{time: d}
+		if t.slices != nil {
+			length.calls = t.slices.requests
+		}
+		o, err := callers(ctx, goroutines, length, pids, next)
 		if err != nil {
 			return nil, err
 		}

@@ -40,15 +40,15 @@ var daySuite = []*benchmark{
 		cached: "ours: columns; peer: the newest values of the formulas",
 		sides:  []side{sideFunc{subject, openDayScreener}, dayLibrary{polarsDatabase}, dayLibrary{servedPolars}, dayLibrary{numpyDatabase}},
 		ratios: []ratio{againstPolars, {key: "served", of: serverCPU, peers: []string{servedPolars.name}}, againstNumPy},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "day-cursor", what: "the first page of that screener with a cursor",
 		cached: "columns",
 		sides:  []side{sideFunc{subject, openDayCursors}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
-	mixBenchmark("day-mix-quiet", 0, ratio{of: serverCPU}),
+	mixBenchmark("day-mix-quiet", 0, inSlices(ratio{of: serverCPU})),
 	mixBenchmark("day-mix", usualWrites, noWorse(serverCPU)),
 	mixBenchmark("day-mix-busy", busyWrites, ratio{of: serverCPU}),
 	{
@@ -90,7 +90,7 @@ var daySuite = []*benchmark{
 		name: "day-period", what: "a chart of 250 closes from `period`",
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, openDayCharts}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	proxiedRequest{(*lab).publicDayNode, periodRoute, closesChart}.benchmark("day-gateway", "a chart of 250 closes", 1.2, 0.8),
 }
@@ -107,7 +107,7 @@ func dayScenario(name, what string, load ours) *benchmark {
 	if load.scenario == bench.RankingOfMany {
 		cached = "sort order"
 	}
-	return &benchmark{name: name, what: what, cached: cached, parts: loadParts, sides: []side{load}, builds: noWorse(serverCPU)}
+	return &benchmark{name: name, what: what, cached: cached, parts: loadParts, sides: []side{load}, builds: cpuInSlices}
 }
 
 func mixBenchmark(name string, writes int, builds ratio) *benchmark {

@@ -27,13 +27,19 @@ var daySettings = []string{"limits.max_queue_age=0", "disk.scrub_every=0", "serv
 
 // writeDayMarket writes the market of examples/screener, whose screens select stocks by their
 // status. A stock gets quotes if it is listed and has traded in the last ten days.
-func writeDayMarket(dir string, o generator.RealisticOptions) (_ *appMarket, err error) {
-	a := &appMarket{dir: dir, subjectFiles: []string{"companies.csv", "status.csv"}, tables: []string{"finance", "fx", "px"}}
+func (l *lab) writeDayMarket(o generator.RealisticOptions, isExample bool) (_ *appMarket, err error) {
+	catalog := dayCatalog
+	if isExample {
+		if catalog, err = readExampleCatalog(l.o.Example); err != nil {
+			return nil, fmt.Errorf("-example: %w", err)
+		}
+	}
+	a := &appMarket{dir: l.newDir("realistic"), subjectFiles: []string{"companies.csv", "status.csv"}, tables: []string{"finance", "fx", "px"}}
 	o.Quarters = dayQuarters
 	if a.Realistic, err = generator.NewRealistic(o); err != nil {
 		return nil, err
 	}
-	if err := a.WriteFiles(dir, "catalog.yaml", "companies.csv", "finance.csv", "fx.csv", "px.csv"); err != nil {
+	if err := a.WriteFiles(a.dir, "catalog.yaml", "companies.csv", "finance.csv", "fx.csv", "px.csv"); err != nil {
 		return nil, err
 	}
 	statuses := bytes.NewBufferString("subject,status\n")
@@ -47,7 +53,7 @@ func writeDayMarket(dir string, o generator.RealisticOptions) (_ *appMarket, err
 		}
 		fmt.Fprintf(statuses, "%s,%s\n", c.Key, status)
 	}
-	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), a.writeCatalog(dayCatalog))
+	return a, errors.Join(os.WriteFile(a.file("status.csv"), statuses.Bytes(), 0o600), a.writeCatalog(catalog))
 }
 
 // dayNode is the node of the trading day, which requires tokens.
@@ -59,16 +65,22 @@ type dayNode struct {
 }
 
 // dayNode returns the node of the trading day, which is started and warmed up on first use.
-func (l *lab) dayNode(ctx context.Context) (*dayNode, error) {
+func (l *lab) dayNode(ctx context.Context) (_ *dayNode, err error) {
 	if d := l.app.day; d != nil {
 		l.renewClient(d.appNode)
 		return d, nil
 	}
+	l.app.day, err = l.startDay(ctx, appSpec{subjects: l.o.Subjects, day: true})
+	return l.app.day, err
+}
+
+// startDay starts and warms up a node with customers, which runs until the end of the run.
+func (l *lab) startDay(ctx context.Context, spec appSpec) (*dayNode, error) {
 	token, secret, settings, err := l.newCredentials()
 	if err != nil {
 		return nil, err
 	}
-	n, err := l.startApp(ctx, &l.closers, appSpec{subjects: l.o.Subjects, day: true}, token, append(settings, daySettings...)...)
+	n, err := l.startApp(ctx, &l.closers, spec, token, append(settings, daySettings...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +98,6 @@ func (l *lab) dayNode(ctx context.Context) (*dayNode, error) {
 	if err := d.warm(ctx, l.o.Scale); err != nil {
 		return nil, err
 	}
-	l.app.day = d
 	return d, nil
 }
 

@@ -7,6 +7,9 @@
 // ratio may have a floor, which fails the run if it is missed by more than 10 %, and an aim, which
 // never does.
 //
+// Two builds differ by less than rounds can show. Their requests are therefore compared in paired
+// slices (slices.go), or by their instructions (instructions.go). Those floors have no tolerance.
+//
 // The results of a peer are compared with ours before it is measured. A peer that is not installed
 // is reported as not measured.
 //

@@ -19,6 +19,7 @@ func gatewayBenchmark(name, what string, backend ours, aim float64) *benchmark {
 		cached: "nothing in either proxy",
 		sides:  []side{gateway{backend}, haproxy{backend}},
 		ratios: []ratio{{key: "haproxy", of: serverCPU, peers: []string{haproxyLabel}, aim: aim}},
+		builds: inSlices(ratio{of: serverCPU}),
 	}
 }
 

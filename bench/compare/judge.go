@@ -10,7 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/bench"
 )
 
-// tolerance is the fraction by which a ratio may miss its floor and still count as met.
+// tolerance is the fraction by which a ratio of rounds may miss its floor and still count as met.
 const tolerance = 0.1
 
 // result summarizes the samples of all sides and judges the ratios.
@@ -19,10 +19,17 @@ func (b *benchmark) result(entrants []*entrant) *ContestResult {
 	byLabel := map[string]*entrant{}
 	for _, e := range entrants {
 		byLabel[e.label()] = e
+		if len(e.samples) == 0 {
+			e = e.joined(slicesPerRound) // It was measured only in slices, or is absent.
+		}
 		r.Sides = append(r.Sides, e.result())
 	}
 	for i := range b.ratios {
-		r.Lines = append(r.Lines, b.judge(&b.ratios[i], entrants[0], byLabel)...)
+		if one := &b.ratios[i]; one.sliced {
+			r.Lines = append(r.Lines, b.judgeSlices(one, entrants[0], entrants[1])...)
+		} else {
+			r.Lines = append(r.Lines, b.judge(one, entrants[0], byLabel)...)
+		}
 	}
 	return r
 }
@@ -65,7 +72,7 @@ func (b *benchmark) judge(r *ratio, ours *entrant, byLabel map[string]*entrant) 
 		each = append(each, &plain)
 	}
 	if best.Verdict == Shown {
-		best.Verdict, best.Why = best.verdict()
+		best.Verdict, best.Why = best.verdict(r.strict)
 		best.Why = cmp.Or(best.Why, r.unjudged)
 	}
 	if len(each) == 1 {
@@ -114,11 +121,11 @@ func (l *LineResult) measure(r *ratio, ours, peer *entrant) {
 }
 
 // verdict compares the median with the floor and the aim.
-func (l *LineResult) verdict() (Verdict, string) {
+func (l *LineResult) verdict(strict bool) (Verdict, string) {
 	switch median := l.Figure.Median; {
 	case l.Must != 0 && !l.meets(median, l.Must):
 		miss := math.Abs(median/l.Must - 1)
-		if miss > tolerance+1e-9 {
+		if strict || miss > tolerance+1e-9 {
 			return Failed, fmt.Sprintf("misses the floor by %.1f %%", 100*miss)
 		}
 		return Met, fmt.Sprintf("misses the floor by %.1f %%, within the tolerance of %.0f %%", 100*miss, 100*tolerance)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,6 +37,7 @@ type lab struct {
 	databases  map[*database]*shell
 	programs   []Program      // the peers that were started
 	core       *int           // the only core that new servers may use; nil = any
+	launcher   *launcher      // If it is set, it runs new servers.
 	closers    []func() error // called at the end of the run, in reverse order
 	ends       []func() error // called at the end of the benchmark, in reverse order
 
@@ -87,8 +89,14 @@ func (l *lab) newDir(name string) string {
 // start starts a server command of kamaitachi, and adds its stop function to ends.
 func (l *lab) start(ctx context.Context, ends *[]func() error, args ...string) (*child.Process, error) {
 	var p *child.Process
+	options := child.Options{Err: l.o.Err, Wait: startWait}
+	command := append([]string{l.o.Program}, args...)
+	if l.launcher != nil {
+		options.Env = l.launcher.env
+		command = slices.Concat([]string{l.launcher.program}, l.launcher.args, command)
+	}
 	start := func() (err error) {
-		p, err = child.Start(ctx, child.Options{Err: l.o.Err, Wait: startWait}, l.o.Program, args...)
+		p, err = child.Start(ctx, options, command[0], command[1:]...)
 		return err
 	}
 	var err error

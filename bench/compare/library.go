@@ -40,7 +40,7 @@ func libraryBenchmark(name, figure string, screen appScreen) *benchmark {
 		name: name, what: "the first screen by " + figure + " after a tick",
 		cached: "what the screen before the tick left",
 		sides:  []side{sideFunc{subject, open}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	}
 }
 

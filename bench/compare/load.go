@@ -37,7 +37,8 @@ const (
 func (l *lab) warmup() time.Duration { return max(l.o.Time/2, minWarmup) }
 
 // meter warms a server up and returns the function that measures it, with as many requests as take
-// about Options.Time, encoded in advance. The first load of a trial sets the response size.
+// about Options.Time or as a slice has, encoded in advance. The first load of a trial sets the
+// response size.
 func (t *trial) meter(ctx context.Context, load bench.Load) (meter, error) {
 	warmup := load
 	warmup.Duration = t.warmup()
@@ -48,7 +49,17 @@ func (t *trial) meter(ctx context.Context, load bench.Load) (meter, error) {
 	load.Requests = min(maxRequests, max(minRequests(&load), int(warm.QPS()*t.o.Time.Seconds())))
 	load.Ready = true
 	t.opened, t.replySize = load, cmp.Or(t.replySize, warm.ReplySize)
-	return running(load), nil
+	if t.slices != nil {
+		t.slices.calibrate(warm, minRequests(&load))
+	}
+	return func(ctx context.Context) (*sample, error) {
+		measured := load
+		if t.slices != nil {
+			measured.Requests = t.slices.requests
+			measured.Settle = clockLag
+		}
+		return running(measured)(ctx)
+	}, nil
 }
 
 // minRequests returns the fewest requests that measure a closed loop.

@@ -26,6 +26,7 @@ type nodeSpec struct {
 	pinned  bool // it has a core of its own
 	formula bool // it has prices and a formula
 	trading bool // it is that of the trading day
+	counted bool // it runs under callgrind
 }
 
 // patientQueue lets the callers of slow screens wait for each other. A rejection fails the run.

@@ -12,14 +12,14 @@ import (
 // Options select the benchmarks and their duration. With only Program set, a run measures the
 // standard suite.
 type Options struct {
-	Only      []string      // names of benchmarks, or a group: trading, research, past, application, day, dates, library; in any case
+	Only      []string      // names of benchmarks, or a group: trading, research, past, application, day, dates, library, instructions; in any case
 	Quick     bool          // only the four scenarios and HTTP, with shorter rounds
-	Floors    bool          // only the benchmarks that have a floor against Against, without peers, with shorter rounds
+	Floors    bool          // only the benchmarks that have a floor against Against, without peers
 	LargeRows bool          // the large suite instead of the standard one
 	Full      bool          // both suites
 	Curves    bool          // also the curves of the web page
-	Rounds    int           // default 5, and 3 in the large suite
-	Time      time.Duration // of each side of a round; default 1 s, with Quick or Floors 400 ms
+	Rounds    int           // default 5, and 3 in the large suite; two builds get 30 pairs of slices for each
+	Time      time.Duration // of each side of a round; default 1 s, with Quick 400 ms
 
 	Subjects int     // of the generated market; default 5,000
 	Scale    float64 // multiplies the data sizes of the large suite and the lists of the trading day; default 1
@@ -31,6 +31,7 @@ type Options struct {
 	Tarantool string // path of tarantool; default the one on PATH
 	Python    string // path of a Python with polars, numpy and duckdb; default the first python3 on PATH that has them
 	Prices    string // directory of the data set us-prices; default DefaultPrices
+	Example   string // path of the catalog of examples/screener; default DefaultExample
 	Dir       string // directory for data during the run; default a temporary one
 
 	Command string    // the command line, for the report
@@ -46,6 +47,7 @@ const (
 	DefaultQuick       = 400 * time.Millisecond
 	DefaultSubjects    = 5_000
 	DefaultPrices      = "../shared/data/us-prices"
+	DefaultExample     = "examples/screener/catalog.yaml"
 )
 
 const (
@@ -101,13 +103,14 @@ func trues(flags ...bool) (n int) {
 
 // withDefaults fills in all defaults except that of Rounds, which depends on the benchmark.
 func (o Options) withDefaults() Options {
-	if o.Quick || o.Floors {
+	if o.Quick {
 		o.Time = cmp.Or(o.Time, DefaultQuick)
 	}
 	o.Time = cmp.Or(o.Time, DefaultTime)
 	o.Subjects = cmp.Or(o.Subjects, DefaultSubjects)
 	o.Scale = cmp.Or(o.Scale, 1)
 	o.Prices = cmp.Or(o.Prices, DefaultPrices)
+	o.Example = cmp.Or(o.Example, DefaultExample)
 	if o.Log == nil {
 		o.Log = io.Discard
 	}

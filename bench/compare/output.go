@@ -42,7 +42,8 @@ func (r *Report) WriteSides(w io.Writer) error {
 func (r *Report) WriteMarkdown(w io.Writer) error {
 	m := bufio.NewWriter(w)
 	fmt.Fprintf(m, "# Benchmarks\n\nWritten by `%s`; do not edit. Each ratio compares two sides that were measured in alternation, "+
-		"for %d rounds of about %s s each. It is the median of the rounds, with their minimum and maximum. %s\n\n%s\n\n",
+		"for %d rounds of about %s s each. It is the median of the rounds, with their minimum and maximum. "+
+		"Two builds are compared in shorter slices where the load allows it. %s\n\n%s\n\n",
 		r.Command, r.Rounds, benchfmt.Number(r.Seconds), sharedCores, r.summary())
 	fmt.Fprintf(m, "%s\n## Ratios\n\n%s", r.runTable().Markdown(), ratioTable(r.Contests...).Markdown())
 	writeList(m, "Losses", r.losses())

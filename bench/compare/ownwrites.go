@@ -48,7 +48,7 @@ func openOwnWrites(ctx context.Context, t *trial) (meter, error) {
 	}
 	round := func(ctx context.Context) (*sample, error) {
 		stop := writeSteadily(ctx, n)
-		o, err := callers(ctx, ownWritesCallers, t.o.Time, c.pids, reader)
+		o, err := callers(ctx, ownWritesCallers, extent{time: t.o.Time}, c.pids, reader)
 		writes, writeErr := stop()
 		s := &sample{Outcome: o}
 		if due := int(o.Elapsed / ownWritesEvery); float64(writes) < leastWritten*float64(due) {

@@ -17,13 +17,13 @@ var pastSuite = []*benchmark{
 		sides: []side{sideFunc{subject, newDatePeriodScreen.openNode}, queried{polarsDatabase, &newDatePeriodScreen},
 			queried{numpyDatabase, &newDatePeriodScreen}},
 		ratios: []ratio{againstPolars, againstNumPy},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "screen-past-sample", what: "the same on real filings, over HTTP with notices",
 		cached: "time index, yoy and ttm per report",
 		sides:  []side{sideFunc{subject, openSampleScreens}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "screen-past-corrected", what: "at a new past date, just after 20 corrections",
@@ -42,7 +42,7 @@ var pastSuite = []*benchmark{
 		name: "screen-past-daily", what: "at a new date in 2,000 subjects x 2,500 days, without windows",
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, openDailyScreens}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "start", what: "a node with 2,000 subjects x 2,500 days, until it is ready", rounds: DefaultLargeRounds,

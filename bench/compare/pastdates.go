@@ -39,14 +39,14 @@ var datesSuite = []*benchmark{
 		cached: "what the rankings left",
 		sides:  []side{quotesAfterRankings(subject, 40), quotesAfterRankings(noRankingsLabel, 0)},
 		ratios: []ratio{{key: "before", of: serverCPU, peers: []string{noRankingsLabel}, floor: 1.5, aim: 1}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 	{
 		name: "dates-new-day", what: "the first 50 screens of dates-fresh after a new day's bars", alone: true,
 		cached: "the time index from before the bars",
 		sides:  []side{screensAfterBars(subject, true), screensAfterBars(noNewDayLabel, false)},
 		ratios: []ratio{{key: "before", of: serverCPU, peers: []string{noNewDayLabel}, floor: 1.5, aim: 1}},
-		builds: noWorse(serverCPU),
+		builds: cpuInSlices,
 	},
 }
 
@@ -91,7 +91,7 @@ func withFields(object, fields string) string { return "{" + fields + "," + obje
 
 func (p pastLoad) benchmark(name, what string) *benchmark {
 	return &benchmark{name: name, what: what, cached: timeIndexCached, sides: []side{sideFunc{subject, p.open}},
-		builds: noWorse(serverCPU)}
+		builds: cpuInSlices}
 }
 
 func (p pastLoad) caller(n *appNode) caller {
@@ -137,12 +137,8 @@ func (p pastLoad) open(ctx context.Context, t *trial) (meter, error) {
 		return nil, err
 	}
 	m, err := t.callersMeter(ctx, pastScreeners, t.o.Time, []int{d.PID()}, func() caller { return p.caller(d.appNode) })
-	return func(ctx context.Context) (*sample, error) {
-		if err := d.writeQuotes(ctx, d.newRand(), quotesPerWrite); err != nil {
-			return nil, err
-		}
-		return m(ctx)
-	}, err
+	write := func(ctx context.Context) error { return d.writeQuotes(ctx, d.newRand(), quotesPerWrite) }
+	return t.beforeEachRound(write, m), err
 }
 
 // openDatesMemory sends fixed numbers of requests in each round, so that the loads have run even if
@@ -168,8 +164,8 @@ func openDatesMemory(ctx context.Context, t *trial) (meter, error) {
 	}, nil
 }
 
-// afterPreparing returns a side that has a node of its own. In each round it calls prepare, and
-// then measures a fixed number of calls.
+// afterPreparing returns a side that has a node of its own. In each round or slice it calls
+// prepare, and then measures a fixed number of calls.
 func afterPreparing(label string, calls int, prepare func(context.Context, *trial, *appNode) error, load func(*appNode) caller) side {
 	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
 		n, err := t.startApp(ctx, &t.ends, appSpec{subjects: t.o.Subjects, day: true}, "", daySettings...)
@@ -182,7 +178,7 @@ func afterPreparing(label string, calls int, prepare func(context.Context, *tria
 			if err := prepare(ctx, t, n); err != nil {
 				return nil, err
 			}
-			o, err := callers(ctx, 1, 0, []int{n.PID()}, all) // With no time, it calls once.
+			o, err := callers(ctx, 1, extent{calls: 1}, []int{n.PID()}, all)
 			return &sample{Outcome: o}, err
 		}
 		_, err = m(ctx) // The first round is the warm-up.

@@ -14,7 +14,7 @@ const floorProcesses = 3
 
 var rankingBenchmarks = []*benchmark{
 	{
-		name: "ranking", what: "50 subjects (scenario 3)", builds: noWorse(serverCPU), parts: loadParts, quick: true,
+		name: "ranking", what: "50 subjects (scenario 3)", builds: cpuInSlices, parts: loadParts, quick: true,
 		cached: ranksAndResponse,
 		sides:  append(withGets(ours{shape: rankings, processes: floorProcesses}), echo{rankings}),
 		ratios: []ratio{
@@ -33,12 +33,14 @@ var rankingBenchmarks = []*benchmark{
 		cached: ranksAndResponse,
 		sides:  withGets(ours{shape: manyRankings}),
 		ratios: []ratio{{key: "get", of: serverCPU, peers: getLabels, aim: 0.9}},
+		builds: inSlices(ratio{of: serverCPU}),
 	},
 	{
 		name: "ranking-computed", what: "the peer ranks too", parts: loadParts,
 		cached: "ours: sort order; peer: newest values",
 		sides:  []side{ours{shape: rankings}, script{redisStore, rankings}, script{valkeyStore, rankings}, procedure{rankings}},
 		ratios: []ratio{{key: "best", of: serverCPU, peers: []string{"Redis Lua", "Valkey Lua", tarantoolLabel}, inverse: true, aim: 30}},
+		builds: inSlices(ratio{of: serverCPU}),
 	},
 	{
 		name: "ranking-latency", what: "at half load", parts: loadParts,
@@ -50,13 +52,13 @@ var rankingBenchmarks = []*benchmark{
 		},
 	},
 	{
-		name: "ranking-http", what: "scenario 3 as JSON, 50 connections", builds: noWorse(serverCPU), parts: loadParts, quick: true,
+		name: "ranking-http", what: "scenario 3 as JSON, 50 connections", builds: cpuInSlices, parts: loadParts, quick: true,
 		cached: ranksAndResponse,
 		sides:  []side{ours{shape: httpRankings, scheme: "http", processes: floorProcesses}, nullHTTP{httpRankings}},
 		ratios: []ratio{{key: "constant", of: serverCPU, peers: []string{nullHTTPLabel}, aim: 1.1}},
 	},
 	{
-		name: "ranking-wide", what: "a table of 200 indicators", builds: noWorse(serverCPU), parts: loadParts,
+		name: "ranking-wide", what: "a table of 200 indicators", builds: cpuInSlices, parts: loadParts,
 		cached: ranksOnBoth,
 		sides:  []side{ours{shape: rankings, wide: true}, ours{shape: rankings, name: "6 indicators"}},
 		ratios: []ratio{{key: "narrow", of: serverCPU, peers: []string{"6 indicators"}}},

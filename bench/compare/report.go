@@ -75,8 +75,8 @@ type Verdict string
 
 // The verdicts.
 const (
-	Failed      Verdict = "FAILED"       // misses the floor by more than 10 %, or the measurement is invalid
-	Met         Verdict = "met"          // meets the floor, or misses it by at most 10 %
+	Failed      Verdict = "FAILED"       // misses the floor by more than its tolerance, or the measurement is invalid
+	Met         Verdict = "met"          // meets the floor, or misses it within its tolerance
 	Reached     Verdict = "aim"          // reaches the aim
 	NotMeasured Verdict = "not measured" // Why has the reason
 	Shown       Verdict = "-"            // has no floor

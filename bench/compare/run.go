@@ -70,7 +70,8 @@ type entrant struct {
 	side
 	meter   meter
 	absent  error
-	samples []*sample
+	samples []*sample // There is one for each round.
+	slices  []*sample // Only the two builds of a sliced ratio have these.
 }
 
 // measure runs a benchmark and stops the servers that only it uses.
@@ -93,6 +94,9 @@ func (l *lab) measure(ctx context.Context, b *benchmark, rounds int, each time.D
 	}
 	defer func() { err = errors.Join(err, l.endTrial()) }()
 	t := &trial{lab: l, half: new(halfLoad), screened: map[int64][]string{}}
+	if b.builds.sliced {
+		t.slices = &slicing{round: each}
+	}
 	entrants := make([]*entrant, len(b.sides))
 	for i, s := range b.sides {
 		l.logf("%s: preparing %s", b.name, s.label())
@@ -105,11 +109,29 @@ func (l *lab) measure(ctx context.Context, b *benchmark, rounds int, each time.D
 			return b.unmeasured(NotMeasured, e.absent), nil
 		}
 		entrants[i] = e
+		// The other build follows the subject. The two are compared before any peer is started.
+		if b.builds.sliced && i == 1 {
+			if err := t.measureSlices(ctx, entrants[:2], rounds); err != nil {
+				return nil, err
+			}
+		}
 	}
-	if err := alternate(ctx, entrants, own.Rounds); err != nil {
+	if err := alternate(ctx, b.inRounds(entrants), own.Rounds); err != nil {
 		return nil, err
 	}
 	return b.result(entrants), nil
+}
+
+// inRounds returns the entrants that are measured in rounds. After slices, these are the subject
+// and its peers, or none if it has no peers.
+func (b *benchmark) inRounds(entrants []*entrant) []*entrant {
+	switch {
+	case !b.builds.sliced:
+		return entrants
+	case len(entrants) == 2:
+		return nil
+	}
+	return slices.Concat(entrants[:1], entrants[2:])
 }
 
 // alternate measures each side once per round. Every other round reverses their order, so that a

@@ -14,7 +14,7 @@ var scenarioBenchmarks = []*benchmark{
 
 func scenarioBenchmark(name, what, cached string, s bench.Scenario) *benchmark {
 	return &benchmark{
-		name: name, what: what, builds: noWorse(serverCPU), parts: loadParts, quick: true,
+		name: name, what: what, builds: cpuInSlices, parts: loadParts, quick: true,
 		cached: "ours: " + cached + "; peer: the response",
 		sides:  withGets(ours{shape: shape{scenario: s}, processes: floorProcesses}),
 		ratios: []ratio{{key: "get", of: serverCPU, peers: getLabels, aim: 1.3}},

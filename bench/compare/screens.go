@@ -34,7 +34,7 @@ func newDateBenchmark() *benchmark {
 }
 
 func screenBenchmark(name, what, cached string, q *query) *benchmark {
-	b := &benchmark{name: name, what: what, cached: cached, builds: noWorse(serverCPU), sides: []side{sideFunc{subject, q.openNode}}}
+	b := &benchmark{name: name, what: what, cached: cached, builds: cpuInSlices, sides: []side{sideFunc{subject, q.openNode}}}
 	best := ratio{key: "best", of: serverCPU, inverse: true, aim: 180}
 	for _, d := range databases {
 		b.sides, best.peers = append(b.sides, queried{d, q}), append(best.peers, d.name)

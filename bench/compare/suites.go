@@ -36,7 +36,7 @@ var largeSuite = slices.Concat(
 
 // namedOnly are the benchmarks that only Options.Only selects.
 var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite, datesSuite, librarySuite,
-	[]*benchmark{ownWritesBenchmark, fetchBenchmark})
+	instructionsSuite, []*benchmark{ownWritesBenchmark, fetchBenchmark})
 
 // IDs returns the names of all benchmarks.
 func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
@@ -94,6 +94,8 @@ func resolve(only, known []string) (wanted []string, err error) {
 			wanted = append(wanted, names(datesSuite)...)
 		case name == libraryGroup:
 			wanted = append(wanted, names(librarySuite)...)
+		case name == instructionsGroup:
+			wanted = append(wanted, names(instructionsSuite)...)
 		case name == pastGroup:
 			wanted = append(wanted, pastNames...)
 		default:

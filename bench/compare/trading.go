@@ -34,7 +34,7 @@ const (
 )
 
 var printedFigures = []string{deliveredFigure, bareFigure, perCoreFigure, heapFigure, rssFigure, heapFigure + perWatch, rssFigure + perWatch,
-	writeFigure, replicaFigure, writeRateFigure, writesShareFigure, pagesShareFigure, pageEventsFigure, pagesPerCoreFigure}
+	writeFigure, replicaFigure, writeRateFigure, writesShareFigure, pagesShareFigure, pageEventsFigure, pagesPerCoreFigure, instructionsFigure}
 
 var (
 	otherLabels   = []string{subject + otherSuffix}

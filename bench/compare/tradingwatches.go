@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
 	"github.com/kamaitachi/kamaitachi/protocol"

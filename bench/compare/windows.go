@@ -27,8 +27,9 @@ func windowBenchmark(name, what string, newest bool, floor, aim float64) *benchm
 	b.cached = "ours: nothing; peer: row numbers"
 	if newest {
 		b.cached = "ours: the windows' results; peer: row numbers"
+		b.builds = inSlices(ratio{of: serverCPU})
 	} else { // the ratio to polars depends on the processor
-		b.builds = noWorse(serverCPU)
+		b.builds = cpuInSlices
 	}
 	best := ratio{key: "best", of: serverCPU, inverse: true, floor: floor, aim: aim}
 	for _, p := range windowPeers {

@@ -135,7 +135,7 @@ func TestEveryFormatMarksEveryMiss(t *testing.T) {
 	} {
 		l := &c.line
 		l.Figure = bench.SpreadOf([]float64{c.median})
-		l.Verdict, l.Why = l.verdict()
+		l.Verdict, l.Why = l.verdict(false)
 		r := &Report{Contests: []*ContestResult{{ID: "a", Lines: []*LineResult{l}}}}
 		for format, write := range map[string]func(io.Writer) error{"text": r.WriteTable, "Markdown": r.WriteMarkdown, "HTML": r.WriteHTML} {
 			var out strings.Builder

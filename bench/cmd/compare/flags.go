@@ -27,15 +27,16 @@ type flags struct {
 func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&f.only, "only", "", "run only these `benchmarks`, comma separated: "+strings.Join(compare.IDs(), ", ")+
 		"; trading selects all trading-* except trading-steady, research all research-*, application all app-*, day all day-*, "+
-		"dates all dates-*, library all library-*, and past those of make bench-past")
+		"dates all dates-*, library all library-*, instructions all instructions-*, and past those of make bench-past")
 	set.BoolVar(&f.Quick, "quick", false, "run only the four scenarios and HTTP, with shorter rounds")
 	set.BoolVar(&f.Floors, "floors", false, "run only the benchmarks that have a floor, without peers; needs -against")
 	set.BoolVar(&f.LargeRows, "large-rows", false, fmt.Sprintf("run the large suite instead, with %d rounds by default",
 		compare.DefaultLargeRounds))
 	set.BoolVar(&f.Full, "full", false, "run both the standard and the large suite")
-	set.IntVar(&f.Rounds, "rounds", compare.DefaultRounds, "number of measurements of each side, in alternation")
-	set.DurationVar(&f.Time, "time", 0, fmt.Sprintf("measure each side of a round for about this `time` (default %s, with -quick or "+
-		"-floors %s)", compare.DefaultTime, compare.DefaultQuick))
+	set.IntVar(&f.Rounds, "rounds", compare.DefaultRounds, "number of measurements of each side, in alternation; "+
+		"two builds get 30 pairs of slices for each")
+	set.DurationVar(&f.Time, "time", 0, fmt.Sprintf("measure each side of a round for about this `time` (default %s, with -quick %s)",
+		compare.DefaultTime, compare.DefaultQuick))
 	set.IntVar(&f.Subjects, "subjects", compare.DefaultSubjects, "number of subjects in the generated market")
 	set.Float64Var(&f.Scale, "scale", 1, "shrink the data of the large suite and the lists of trading-* to this `fraction`")
 	set.StringVar(&f.Program, "program", "bin/kamaitachi", "`path` of the kamaitachi to measure")
@@ -45,6 +46,7 @@ func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&f.Tarantool, "tarantool", "", "`path` of tarantool (default: the one on PATH)")
 	set.StringVar(&f.Python, "python", "", "`path` of a Python with polars and duckdb (default: the first python3 on PATH that has them)")
 	set.StringVar(&f.Prices, "prices", compare.DefaultPrices, "`directory` with us_prices.csv.gz, for history-size, panel-wide and research-*")
+	set.StringVar(&f.Example, "example", compare.DefaultExample, "catalog `file` of examples/screener, for instructions-*")
 	set.StringVar(&f.merge, "merge", "", "replace the measured benchmarks in this existing JSON report `file`, and keep its others")
 	set.StringVar(&f.Dir, "dir", "", "keep data in this `directory` during the run (default: the system's temporary directory)")
 	set.StringVar(&f.md, "o", "", "write the report as Markdown to this `file`")
@@ -61,7 +63,8 @@ func (f *flags) run(ctx context.Context, given []string, s command.Streams) erro
 	}
 	f.Err = s.Err
 	f.Command = strings.Join(append([]string{text.Name}, given...), " ")
-	for _, path := range []string{f.Program, f.Against, f.Redis, f.Valkey, f.Tarantool, f.Python, f.Prices, f.Dir, f.md, f.json, f.html, f.merge} {
+	for _, path := range []string{f.Program, f.Against, f.Redis, f.Valkey, f.Tarantool, f.Python, f.Prices, f.Example, f.Dir,
+		f.md, f.json, f.html, f.merge} {
 		if filepath.IsAbs(path) { // reports are published
 			f.Command = strings.ReplaceAll(f.Command, path, filepath.Base(path))
 		}

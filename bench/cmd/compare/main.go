@@ -17,12 +17,12 @@ import (
 var text = command.Text{
 	Name: "compare", Args: "[flags]", Short: "benchmark kamaitachi against Redis, SQLite and other peers",
 	Long: "Measures a build of kamaitachi and each peer in alternation, in one run on one machine, and prints the ratios. Exits with\n" +
-		"status 1 if a ratio misses its floor by more than 10 %, or if a peer's results differ from ours. The column MISS marks every\n" +
-		"ratio that misses its floor or its aim by any amount.",
+		"status 1 if a ratio misses its floor, or if a peer's results differ from ours. A ratio of rounds may miss its floor by 10 %,\n" +
+		"but one of paired slices or of instructions may not. The column MISS marks every ratio that misses its floor or its aim.",
 	FlagGroups: `
 		builds: program against
 		benchmarks: only quick floors large-rows full
-		data: subjects scale prices dir
+		data: subjects scale prices example dir
 		peers: redis valkey tarantool python
 		output: o json html merge quiet`,
 	Examples: `

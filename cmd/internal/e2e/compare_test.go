@@ -3,12 +3,14 @@ package e2e_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/need"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 )
 
 // compareTiny runs benchmarks on tiny data, and returns the report and all output. Speed decides
@@ -25,7 +27,8 @@ func compareTiny(t *testing.T, args ...string) (*compare.Report, string) {
 	}
 	path := filepath.Join(dir, "report.json")
 	status, out, errs := runProgram(t, clustertest.CompareProgram(t), append([]string{"-program", kamaitachi(t), "-rounds", "1",
-		"-time", "10ms", "-subjects", "100", "-scale", "0.01", "-quiet", "-json", path, "-dir", dir}, args...)...)
+		"-time", "10ms", "-subjects", "100", "-scale", "0.01", "-quiet", "-json", path, "-dir", dir,
+		"-example", filepath.Join("../../..", compare.DefaultExample)}, args...)...)
 	f, err := os.Open(path)
 	if err != nil {
 		t.Fatalf("%v\n%s%s", err, out, errs)
@@ -100,7 +103,8 @@ func TestBenchCompareChecksTheFiguresOfTheLibrary(t *testing.T) {
 
 func TestBenchCompareRunsEveryBenchmark(t *testing.T) {
 	t.Parallel()
-	requireAllSides(t, compare.IDs())
+	// Valgrind cannot run a program that has the race detector.
+	requireAllSides(t, slices.DeleteFunc(compare.IDs(), func(id string) bool { return raceflag.On && strings.HasPrefix(id, "instructions-") }))
 }
 
 func TestBenchCompareNamesMissingPeersAndBothBuilds(t *testing.T) {
@@ -116,7 +120,7 @@ func TestBenchCompareNamesMissingPeersAndBothBuilds(t *testing.T) {
 	if l := lines[0]; l.ID != "recent/get" || l.Verdict != compare.NotMeasured || !strings.Contains(l.Why, "Redis is not installed") {
 		t.Errorf("the ratio against missing peers is %+v", l)
 	}
-	if l := lines[len(lines)-1]; l.ID != "recent/against" || l.Must != 1.05 || l.Verdict == compare.Shown {
+	if l := lines[len(lines)-2]; l.ID != "recent/against" || l.Figure.Rounds < 2 || l.Must != 1.05 || l.Verdict == compare.Shown {
 		t.Errorf("the ratio against the build %q is %+v", r.Against, l)
 	}
 	if want := must(t, "version"); "kamaitachi "+r.Version+"\n" != want || r.Against != "kamaitachi 0.7.0" {

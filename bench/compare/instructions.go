@@ -1,0 +1,175 @@
+package compare
+
+import (
+	"context"
+	"errors"
+	"os"
+	"regexp"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/bench"
+)
+
+// instructionsGroup selects instructionsSuite in Options.Only.
+const instructionsGroup = "instructions"
+
+const instructionsFigure = "instructions_per_request"
+
+// The numbers of requests in a round.
+const (
+	countedScenarios = 4_000
+	countedPages     = 100
+	countedTicks     = 5
+)
+
+// instructionsSuite is what `make bench-instructions` runs. Both builds get the same requests on
+// one connection, so the counts repeat even on a busy machine. They leave out the kernel, the
+// garbage collector and the processor's caches.
+var instructionsSuite = []*benchmark{
+	countedScenario("period", "scenario 1", nothingCached, bench.PeriodOfSome),
+	countedScenario("recent", "scenario 2", nothingCached, bench.RecentOfOne),
+	countedScenario("ranking", "scenario 3", "sort order", bench.RankingOfMany),
+	countedScenario("as-of", "scenario 4", "as-of views", bench.SnapshotAtDate),
+	countedPage("screener", "the example's screener", (*appMarket).screener),
+	countedPage("movers", "the example's movers", (*appMarket).movers),
+	countedPage("watchlist", "the example's watchlist", (*appMarket).personalList),
+	countedPage("chart", "the example's chart", (*appMarket).historyChart),
+	counted("tick", "a write of 100 quotes, and the example's screener after it", "the columns from before the write", openCountedTicks),
+}
+
+var instructions = metric{name: "instructions", take: func(s *sample) float64 { return s.figures[instructionsFigure][0] }}
+
+func counted(name, what, cached string, open func(context.Context, *trial) (meter, error)) *benchmark {
+	return &benchmark{
+		name: instructionsGroup + "-" + name, what: what, cached: cached, rounds: DefaultLargeRounds,
+		sides:  []side{sideFunc{subject, open}},
+		builds: ratio{of: instructions, floor: 1.03, strict: true, anyBuild: true},
+	}
+}
+
+// instructionsMeter returns a meter for work that consists of some requests. It first does the work
+// once, to fill the node's caches and to let callgrind translate the code.
+func (t *trial) instructionsMeter(ctx context.Context, n *node, requests int, work caller) (meter, error) {
+	if err := t.tellCallgrind(ctx, n, "instrumentation", "on"); err != nil {
+		return nil, err
+	}
+	return func(ctx context.Context) (*sample, error) {
+		total, err := t.countInstructions(ctx, n, work)
+		s := &sample{Outcome: &bench.Outcome{Requests: requests, Latency: bench.NewLatency()}}
+		s.note(instructionsFigure, total/float64(requests))
+		return s, err
+	}, work(ctx)
+}
+
+var errFailedRequests = errors.New("some requests failed")
+
+func countedScenario(name, what, cached string, scenario bench.Scenario) *benchmark {
+	return counted(name, what, cached, func(ctx context.Context, t *trial) (meter, error) {
+		var n *node
+		err := t.underCallgrind(ctx, func() (err error) {
+			n, err = t.marketNode(ctx, nodeSpec{market: marketSize{subjects: t.o.Subjects}, counted: true}, daySettings...)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		load := n.load(shape{scenario: scenario, conns: 1}, "")
+		load.Requests = t.scaled(countedScenarios)
+		return t.instructionsMeter(ctx, n, load.Requests, func(ctx context.Context) error {
+			outcome, err := bench.Run(ctx, load)
+			if err == nil && outcome.Failed > 0 {
+				return errFailedRequests
+			}
+			return err
+		})
+	})
+}
+
+func countedPage(name, what string, next requestMaker) *benchmark {
+	return counted(name, what, "columns, and the responses to repeated requests", func(ctx context.Context, t *trial) (meter, error) {
+		d, err := t.exampleNode(ctx)
+		if err != nil {
+			return nil, err
+		}
+		// A page without rows would be too cheap to compare.
+		first := next(d.data, seededRand(1))
+		if _, err := d.web.rows(ctx, first.route, first.body); err != nil {
+			return nil, err
+		}
+		requests := t.scaled(countedPages)
+		send := d.customers(d.newRand(), next)
+		return t.instructionsMeter(ctx, d.node, requests, func(ctx context.Context) error { return repeat(ctx, requests, send) })
+	})
+}
+
+func openCountedTicks(ctx context.Context, t *trial) (meter, error) {
+	d, err := t.exampleNode(ctx)
+	if err != nil {
+		return nil, err
+	}
+	rnd := d.newRand()
+	write := caller(func(ctx context.Context) error { return d.writeQuotes(ctx, rnd, quotesPerWrite) })
+	tick := write.then(d.customers(rnd, (*appMarket).screener))
+	ticks := t.scaled(countedTicks)
+	return t.instructionsMeter(ctx, d.node, ticks, func(ctx context.Context) error { return repeat(ctx, ticks, tick) })
+}
+
+// exampleNode returns a node of the trading day that has the example's own catalog, and runs under
+// callgrind. It is started on first use.
+func (l *lab) exampleNode(ctx context.Context) (*dayNode, error) {
+	if d := l.app.example; d != nil {
+		l.renewClient(d.appNode)
+		return d, nil
+	}
+	spec := appSpec{subjects: l.o.Subjects, day: true, example: true}
+	if err := l.compactApp(ctx, spec); err != nil {
+		return nil, err
+	}
+	err := l.underCallgrind(ctx, func() (err error) {
+		l.app.example, err = l.startDay(ctx, spec)
+		return err
+	})
+	return l.app.example, err
+}
+
+// compactApp imports a market, and lets a node do the compactions that follow an import. Under
+// callgrind they would take minutes.
+func (l *lab) compactApp(ctx context.Context, spec appSpec) (err error) {
+	const idle = 2 * time.Second // A node delays its compactions for a second after its start.
+	a, err := l.appMarket(spec)
+	if err != nil {
+		return err
+	}
+	dir, err := l.importApp(ctx, spec, a)
+	if err != nil {
+		return err
+	}
+	var ends []func() error
+	defer func() { err = errors.Join(err, closeAll(&ends)) }()
+	n, err := l.startNode(ctx, &ends, dir)
+	if err != nil {
+		return err
+	}
+	return n.awaitIdleFor(ctx, idle)
+}
+
+// marketNames translates the names in the example's catalog into those of the generated market and
+// of dayrequests.go.
+var marketNames = map[string]string{
+	"daily_bar": "px", "financial_statement": "finance", "fx_rate": "fx", "stock_split.ratio": "px.split",
+	"net_income": "profit", "pe": "p_e",
+	"XNYS": "New York", "XETR": "Frankfurt", "XSHG": "Shanghai",
+}
+
+// readExampleCatalog returns the catalog of examples/screener, for the generated market.
+func readExampleCatalog(path string) ([]byte, error) {
+	catalog, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	for inExample, inMarket := range marketNames {
+		word := regexp.MustCompile(`\b` + regexp.QuoteMeta(inExample) + `\b`)
+		catalog = word.ReplaceAllLiteral(catalog, []byte(inMarket))
+	}
+	return catalog, nil
+}
