@@ -23,7 +23,7 @@ type checkDefinition struct {
 
 // CheckNames returns the names of all checks.
 func CheckNames() (names []string) {
-	for _, c := range load().Checks {
+	for _, c := range loadChecks().Checks {
 		names = append(names, c.Name)
 	}
 	return names

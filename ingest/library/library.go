@@ -5,7 +5,6 @@ package library
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -138,22 +137,30 @@ type contents struct {
 	abbreviations map[string]string
 }
 
+// decodeEmbedded reads the documents of one of the library's files.
+func decodeEmbedded(text []byte, documents ...any) {
+	d := yaml.NewDecoder(bytes.NewReader(text))
+	d.KnownFields(true)
+	for _, into := range documents {
+		if err := d.Decode(into); err != nil {
+			panic("BUG: the embedded library is invalid: " + err.Error())
+		}
+	}
+}
+
+// loadChecks is separate from load, because every command needs the names of the checks for its
+// help, and should not wait for the rest of the library.
+var loadChecks = sync.OnceValue(func() *contents {
+	checks := new(contents)
+	decodeEmbedded(data.Checks, checks)
+	return checks
+})
+
 var load = sync.OnceValue(func() *contents {
 	c := &contents{formulas: map[string]formula{}}
-	decode := func(text []byte, documents ...any) error {
-		d := yaml.NewDecoder(bytes.NewReader(text))
-		d.KnownFields(true)
-		for _, into := range documents {
-			if err := d.Decode(into); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	var checks contents
-	if err := cmp.Or(decode(data.Roles, &c.roles, &c.abbreviations), decode(data.Sets, c), decode(data.Checks, &checks)); err != nil {
-		panic("BUG: the embedded library is invalid: " + err.Error())
-	}
+	decodeEmbedded(data.Roles, &c.roles, &c.abbreviations)
+	decodeEmbedded(data.Sets, c)
+	checks := loadChecks()
 	for _, r := range c.roles {
 		r.addTotals()
 	}

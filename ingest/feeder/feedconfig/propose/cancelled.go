@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kamaitachi/kamaitachi/ingest/detect/colkind"
 	"github.com/kamaitachi/kamaitachi/ingest/detect/roles"
@@ -55,18 +56,21 @@ func (r *reports) askIfCancelled(name string, e query.Expr, unknown []string) {
 		return
 	}
 	var answers []answer
-	for _, label := range roles.Keep(unknown[:min(len(unknown), maxStates)], plainLabel.MatchString) {
+	for _, label := range roles.Keep(unknown[:min(len(unknown), maxStates)], isPlainLabel) {
 		answers = append(answers, answer{query.Format("%s IN (%s)", text, literalsOf([]string{label})), "this value does"})
 	}
 	question := fmt.Sprintf("%s has the values %.40q. Which of them mean that an action is cancelled?", name, unknown[:min(len(unknown), maxStates)])
 	r.q.Where = append(r.q.Where, query.Format("%s IS NOT TRUE", r.askPart("cancelled", question, "none does", answers...)))
 }
 
-// plainLabel matches the values that are the same literal in every SQL dialect.
-var plainLabel = regexp.MustCompile(`^[\pL\pN _./()-]{1,60}$`)
+// plainLabel is compiled at its first use, because that takes milliseconds.
+var plainLabel = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\pL\pN _./()-]{1,60}$`) })
+
+// isPlainLabel reports whether a value is the same literal in every SQL dialect.
+func isPlainLabel(label string) bool { return plainLabel().MatchString(label) }
 
 func saysCancelled(label string) bool {
-	return colkind.Words("cancelled").In(label) && !colkind.Words("negation").In(label) && plainLabel.MatchString(label)
+	return colkind.Words("cancelled").In(label) && !colkind.Words("negation").In(label) && isPlainLabel(label)
 }
 
 // filterStates leaves out the rows whose value in a field says that they are cancelled. isState is

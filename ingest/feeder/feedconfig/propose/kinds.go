@@ -67,7 +67,7 @@ func (r *reports) findKinds() (found *actionKinds) {
 		for _, label := range f.Column.Labels {
 			k.labels = append(k.labels, strings.ToLower(strings.TrimSpace(label)))
 		}
-		k.labels = slices.Compact(slices.Sorted(slices.Values(roles.Keep(k.labels, plainLabel.MatchString))))
+		k.labels = slices.Compact(slices.Sorted(slices.Values(roles.Keep(k.labels, isPlainLabel))))
 		if k.labels = k.labels[:min(len(k.labels), maxKinds)]; values.Blank {
 			k.labels = append(k.labels, "")
 		}

@@ -183,7 +183,7 @@ func (d *describer) addZoneTag() {
 	}
 	var cases []query.Expr
 	for _, text := range slices.Sorted(maps.Keys(m.zoneOf)) {
-		if !plainLabel.MatchString(text) {
+		if !isPlainLabel(text) {
 			return
 		}
 		cases = append(cases, query.Expr{SQL: fmt.Sprintf("WHEN '%s' THEN '%s'", text, m.zoneOf[text])})

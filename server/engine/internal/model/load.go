@@ -85,7 +85,7 @@ func (r *Root) loadSubject(s *protocol.Subject, versions []protocol.SubjectVersi
 }
 
 // loadImports reads what the store remembers of imports.
-func (r *Root) loadImports(st *store.Store) error {
+func (r *Root) loadImports(st rootStore) error {
 	list, err := st.Imports()
 	if err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
-	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // numbering has the numbers by which clients may name subjects (protocol.Numbers). Those of the
@@ -40,7 +39,7 @@ func (n *numbering) findAll(found []uint32, asked protocol.Numbers) (known int) 
 }
 
 // loadNumbers reads the numbers of subjects, which are all loaded.
-func (r *Root) loadNumbers(st *store.Store) error {
+func (r *Root) loadNumbers(st rootStore) error {
 	n, err := st.Numbering()
 	if err != nil || n.Epoch == 0 {
 		return err

@@ -19,9 +19,22 @@ const (
 	ChunkMask = ChunkRows - 1
 )
 
+// rootStore is what a Root reads of a *store.Store. If Root named that type in a field or a method,
+// every package that uses a Root would compile Pebble's generic types again.
+type rootStore interface {
+	FirstEpoch() uint64
+	SeriesWithin(table uint32, subject string, from, to int64) (store.Series, error)
+
+	Share() protocol.Share
+	Slots() (map[string]uint16, error)
+	Numbering() (store.Numbering, error)
+	EachNumber(fn func(subject []byte, number uint32) error) error
+	Imports() ([]protocol.Import, error)
+}
+
 // Root is the immutable state of all data at one log index.
 type Root struct {
-	store        *store.Store
+	store        rootStore
 	epoch        uint64 // random, of each loading of a store: versions of two stores are not to be compared
 	applied      uint64
 	catalog      *Catalog

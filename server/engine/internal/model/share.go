@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // A root of a shard has all subjects, but of a split table only the reports of those that it owns.
@@ -98,7 +97,7 @@ func (b *Builder) SetHashSlot(key string, slot uint16) bool {
 }
 
 // loadShare reads the share of a store. It precedes the subjects.
-func (r *Root) loadShare(st *store.Store) (err error) {
+func (r *Root) loadShare(st rootStore) (err error) {
 	if share := st.Share(); share.Split() {
 		r.sharding.share = &share
 		r.sharding.hashSlots, err = st.Slots()
