@@ -27,7 +27,7 @@ func (l *lab) underCallgrind(ctx context.Context, start func() error) error {
 	}
 	l.launcher = &launcher{
 		program: valgrind,
-		args: []string{"--tool=callgrind", "--quiet", "--fair-sched=yes", "--instr-atstart=no", "--dump-line=no",
+		args: []string{"--tool=callgrind", "--quiet", "--fair-sched=yes", "--instr-atstart=no",
 			"--callgrind-out-file=" + l.dumpFile("%p"), l.vgdbPrefix()},
 		env: slices.Concat(os.Environ(), []string{"GOMAXPROCS=1", "GOGC=off", "GODEBUG=asyncpreemptoff=1"}),
 	}

@@ -70,17 +70,17 @@ func (l *lab) dayNode(ctx context.Context) (_ *dayNode, err error) {
 		l.renewClient(d.appNode)
 		return d, nil
 	}
-	l.app.day, err = l.startDay(ctx, appSpec{subjects: l.o.Subjects, day: true})
+	l.app.day, err = l.startDay(ctx, appSpec{subjects: l.o.Subjects, day: true}, daySettings)
 	return l.app.day, err
 }
 
 // startDay starts and warms up a node with customers, which runs until the end of the run.
-func (l *lab) startDay(ctx context.Context, spec appSpec) (*dayNode, error) {
+func (l *lab) startDay(ctx context.Context, spec appSpec, set []string) (*dayNode, error) {
 	token, secret, settings, err := l.newCredentials()
 	if err != nil {
 		return nil, err
 	}
-	n, err := l.startApp(ctx, &l.closers, spec, token, append(settings, daySettings...)...)
+	n, err := l.startApp(ctx, &l.closers, spec, token, append(settings, set...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench"
@@ -37,6 +38,9 @@ var instructionsSuite = []*benchmark{
 	counted("tick", "a write of 100 quotes, and the example's screener after it", "the columns from before the write", openCountedTicks),
 }
 
+// countedSettings also silence the warnings about slow requests, whose instructions would count.
+var countedSettings = slices.Concat(daySettings, []string{"log.level=error"})
+
 var instructions = metric{name: "instructions", take: func(s *sample) float64 { return s.figures[instructionsFigure][0] }}
 
 func counted(name, what, cached string, open func(context.Context, *trial) (meter, error)) *benchmark {
@@ -67,7 +71,7 @@ func countedScenario(name, what, cached string, scenario bench.Scenario) *benchm
 	return counted(name, what, cached, func(ctx context.Context, t *trial) (meter, error) {
 		var n *node
 		err := t.underCallgrind(ctx, func() (err error) {
-			n, err = t.marketNode(ctx, nodeSpec{market: marketSize{subjects: t.o.Subjects}, counted: true}, daySettings...)
+			n, err = t.marketNode(ctx, nodeSpec{market: marketSize{subjects: t.o.Subjects}, counted: true}, countedSettings...)
 			return err
 		})
 		if err != nil {
@@ -126,7 +130,7 @@ func (l *lab) exampleNode(ctx context.Context) (*dayNode, error) {
 		return nil, err
 	}
 	err := l.underCallgrind(ctx, func() (err error) {
-		l.app.example, err = l.startDay(ctx, spec)
+		l.app.example, err = l.startDay(ctx, spec, countedSettings)
 		return err
 	})
 	return l.app.example, err
