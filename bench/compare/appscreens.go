@@ -38,11 +38,15 @@ func (a appScreen) sender(n *appNode) datedCaller {
 	}
 }
 
+// caller derives the constants of a past screen from its time, so that both builds get the same
+// ones.
 func (a appScreen) caller(n *appNode) caller {
-	send := a.sender(n)
 	if a.past {
-		return n.atNewDates(n.data.pastDates(), send)
+		return n.atNewDates(n.data.pastDates(), func(ctx context.Context, at int64) error {
+			return n.web.send(ctx, screenRoute, a.body(seededRand(at), at))
+		})
 	}
+	send := a.sender(n)
 	return func(ctx context.Context) error { return send(ctx, 0) }
 }
 

@@ -94,10 +94,10 @@ func (p pastLoad) benchmark(name, what string) *benchmark {
 		builds: cpuInSlices}
 }
 
+// caller derives the constants of a request from its time, so that both builds get the same ones.
 func (p pastLoad) caller(n *appNode) caller {
-	rnd := newRand()
 	return n.atNewDates(n.data.pastDates(), func(ctx context.Context, at int64) error {
-		return n.web.send(ctx, p.route, p.body(n.data, rnd, at))
+		return n.web.send(ctx, p.route, p.body(n.data, seededRand(at), at))
 	})
 }
 
