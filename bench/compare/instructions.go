@@ -16,11 +16,13 @@ const instructionsGroup = "instructions"
 
 const instructionsFigure = "instructions_per_request"
 
-// The numbers of requests in a round.
+// These are the numbers of requests in a round. They are large enough that the node's periodic work
+// adds little to a count.
 const (
 	countedScenarios = 4_000
 	countedPages     = 100
-	countedTicks     = 5
+	countedMovers    = 600 // Most of these are answered from the reply cache.
+	countedTicks     = 20
 )
 
 // instructionsSuite is what `make bench-instructions` runs. Both builds get the same requests on
@@ -31,10 +33,10 @@ var instructionsSuite = []*benchmark{
 	countedScenario("recent", "scenario 2", nothingCached, bench.RecentOfOne),
 	countedScenario("ranking", "scenario 3", "sort order", bench.RankingOfMany),
 	countedScenario("as-of", "scenario 4", "as-of views", bench.SnapshotAtDate),
-	countedPage("screener", "the example's screener", (*appMarket).screener),
-	countedPage("movers", "the example's movers", (*appMarket).movers),
-	countedPage("watchlist", "the example's watchlist", (*appMarket).personalList),
-	countedPage("chart", "the example's chart", (*appMarket).historyChart),
+	countedPage("screener", "the example's screener", countedPages, (*appMarket).screener),
+	countedPage("movers", "the example's movers", countedMovers, (*appMarket).movers),
+	countedPage("watchlist", "the example's watchlist", countedPages, (*appMarket).personalList),
+	countedPage("chart", "the example's chart", countedPages, (*appMarket).historyChart),
 	counted("tick", "a write of 100 quotes, and the example's screener after it", "the columns from before the write", openCountedTicks),
 }
 
@@ -89,7 +91,7 @@ func countedScenario(name, what, cached string, scenario bench.Scenario) *benchm
 	})
 }
 
-func countedPage(name, what string, next requestMaker) *benchmark {
+func countedPage(name, what string, count int, next requestMaker) *benchmark {
 	return counted(name, what, "columns, and the responses to repeated requests", func(ctx context.Context, t *trial) (meter, error) {
 		d, err := t.exampleNode(ctx)
 		if err != nil {
@@ -100,7 +102,7 @@ func countedPage(name, what string, next requestMaker) *benchmark {
 		if _, err := d.web.rows(ctx, first.route, first.body); err != nil {
 			return nil, err
 		}
-		requests := t.scaled(countedPages)
+		requests := t.scaled(count)
 		send := d.customers(d.newRand(), next)
 		return t.instructionsMeter(ctx, d.node, requests, func(ctx context.Context) error { return repeat(ctx, requests, send) })
 	})
