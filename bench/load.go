@@ -33,8 +33,8 @@ type Load struct {
 	// ServerPID is the process of the server on this machine, whose CPU time is measured; default
 	// none.
 	ServerPID int
-	// Settle is the wait between the last reply and the reading of the server's CPU time, which lags
-	// while a thread runs. Only very short runs need it.
+	// Settle is the wait between the last reply and the reading of the server's CPU time, which
+	// lags while a thread runs. Only very short runs need it.
 	Settle time.Duration
 	// Dialect returns the dialect of a new connection; default by the scheme of the address.
 	Dialect func() Dialect

@@ -119,8 +119,8 @@ type trial struct {
 	half      *halfLoad          // of the sides that are open loops
 	screened  map[int64][]string // the results on which sides must agree, by date
 	earlier   *sample            // of steadyBenchmark
-	// slices is set while the two builds are opened and compared in slices. A meter then measures one
-	// slice instead of a round.
+	// slices is set while the two builds are opened and compared in slices. A meter then measures
+	// one slice instead of a round.
 	slices *slicing
 }
 
