@@ -43,7 +43,7 @@ func (l *lab) openOther(ctx context.Context) (string, error) {
 // versionPrefix begins the output of kamaitachi version.
 const versionPrefix = "kamaitachi "
 
-// versionOf returns the version of a build, such as "0.6.0 (86ca348b)".
+// versionOf returns the version of a build, such as "0.7.0 (ae70b3f3)".
 func (l *lab) versionOf(ctx context.Context, program string) (string, error) {
 	out, err := l.output(ctx, program, "version")
 	if err != nil {
