@@ -1,0 +1,176 @@
+package cachetest
+
+import (
+	"fmt"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// change is a kind of event in a market. It generates writes, moves the clock, or does both.
+type change struct {
+	name string
+	// weight is the relative frequency of the change.
+	weight int
+	apply  func(m *market)
+}
+
+var changes = []change{
+	{"the day changes", 2, func(m *market) { m.today.Add(1) }},
+	{"the market closes", 2, (*market).closeDay},
+	{"ticks", 4, func(m *market) { m.quote(m.someKeys(), m.lastBar) }},
+	{"a tick of the benchmark", 1, func(m *market) { m.quote([]string{benchmark}, m.lastBar) }},
+	{"a tick of all subjects", 1, func(m *market) { m.quote(m.keys[9:], m.lastBar) }},
+	{"early prices", 2, (*market).quoteEarly},
+	{"exchange rates", 1, func(m *market) { m.quoteRates(m.lastBar - m.rnd.Int64N(3)) }},
+	{"corrected prices", 2, (*market).correctPrices},
+	{"statements", 2, func(m *market) { m.file(m.someKeys(), m.rnd.IntN(4)-1, true) }},
+	{"an announcement", 3, (*market).announce},
+	{"a stray subject", 8, (*market).addStray},
+	{"new subjects", 1, (*market).addSubjects},
+	{"deleted subjects", 1, func(m *market) {
+		m.write(&protocol.Remove{Kind: protocol.RemoveSubjects, Subjects: m.someKeys()})
+	}},
+	{"deleted series", 1, func(m *market) { m.write(&protocol.Delete{Table: m.someTable(), Subjects: m.someKeys()}) }},
+	{"deleted reports", 2, (*market).deleteReports},
+	{"attributes", 1, func(m *market) { m.describe(m.someKeys(), protocol.Instant{}) }},
+	{"dated attributes", 2, (*market).describeFromADay},
+	{"a subject is hidden or shown", 1, (*market).hide},
+	{"the catalog", 1, (*market).changeCatalog},
+}
+
+// change generates a random change, and returns its name. A change that can be reverted usually is,
+// since caches find it harder to notice that data has gone than that data has come.
+func (m *market) change() string {
+	undo := m.undo
+	m.undo, m.changedDay = nil, 0
+	if undo != nil && m.rnd.IntN(5) > 0 {
+		m.write(undo)
+		return "it is reverted"
+	}
+	c := weighted(m.rnd, changes, func(c change) int { return c.weight })
+	c.apply(m)
+	return c.name
+}
+
+// someKeys returns a few neighboring subjects. Half of the time they are among the first hundred,
+// from which requests take their lists.
+func (m *market) someKeys() []string {
+	const most = 9
+	first := m.rnd.IntN(oneOf(m.rnd, listedKeys, len(m.keys)-most))
+	return m.keys[first:][:oneOf(m.rnd, 1, 1, most)]
+}
+
+func (m *market) someTable() string { return oneOf(m.rnd, "px", "px", "finance") }
+
+// closeDay writes the prices of the day after the last bar, and lets that day end.
+func (m *market) closeDay() {
+	m.lastBar++
+	m.today.Store(max(m.today.Load(), m.lastBar+1))
+	m.quote(append([]string{benchmark}, m.keys[9:]...), m.lastBar)
+	m.quoteRates(m.lastBar)
+}
+
+// correctPrices writes new versions of bars that are older than any tick.
+func (m *market) correctPrices() {
+	put := &protocol.Put{Table: "px"}
+	m.changedDay = firstDay - 2 - m.rnd.Int64N(8)
+	for _, key := range m.someKeys() {
+		r := m.bar(key, m.changedDay)
+		r.DeclareDate = m.recentDeclaration()
+		put.Reports = append(put.Reports, r)
+	}
+	m.write(put)
+}
+
+// announce writes a split that is dated in the future, but was declared in the past.
+func (m *market) announce() {
+	key, day := m.someKeys()[0], m.today.Load()+oneOf[int64](m.rnd, 2, 7, 7)
+	m.write(&protocol.Put{Table: "px", Reports: []protocol.Report{{
+		Subject:     key,
+		Type:        oneOf(m.rnd, "", "", "action"),
+		ReportDate:  startOf(day),
+		DeclareDate: protocol.At(startOf(m.lastBar - m.rnd.Int64N(4))),
+		Values:      []float64{protocol.Missing, protocol.Missing, 2},
+	}}})
+	m.changedDay = day
+}
+
+// addStray adds a subject with a single report, which may be so new that the reports of all other
+// subjects are overdue. There are three ways to get rid of that report.
+func (m *market) addStray() {
+	table, keys := oneOf(m.rnd, "px", "px", "px", "finance", "finance", "fx"), []string{m.newKey()}
+	m.changedDay = m.today.Load() + oneOf[int64](m.rnd, -1, 20, farAhead, farAhead)
+	m.write(&protocol.Put{Table: table, Reports: []protocol.Report{
+		{Subject: keys[0], ReportDate: startOf(m.changedDay), Values: []float64{m.number()}},
+	}})
+	m.undo = oneOf[protocol.WriteMessage](m.rnd,
+		&protocol.Remove{Kind: protocol.RemoveSubjects, Subjects: keys},
+		&protocol.Remove{Kind: protocol.RemoveReports, Table: table, Subjects: keys},
+		&protocol.Delete{Table: table, Subjects: keys},
+	)
+}
+
+// quoteEarly writes today's prices of some subjects, which the others do not have yet.
+func (m *market) quoteEarly() {
+	keys := m.someKeys()
+	m.changedDay = m.today.Load()
+	m.quote(keys, m.changedDay)
+	today := protocol.Range{From: protocol.At(startOf(m.changedDay))}
+	m.undo = &protocol.Remove{Kind: protocol.RemoveReports, Table: "px", Subjects: keys, Range: today}
+}
+
+func (m *market) newKey() string {
+	m.added++
+	return fmt.Sprint("new", m.added)
+}
+
+// addSubjects sometimes adds enough subjects to begin another chunk.
+func (m *market) addSubjects() {
+	first := len(m.keys)
+	for range oneOf(m.rnd, 1, 1, 200) {
+		m.keys = append(m.keys, m.newKey())
+	}
+	m.describe(m.keys[first:], protocol.Instant{})
+	m.quote(m.keys[first:], m.lastBar)
+}
+
+// deleteReports deletes the old or the new reports of some subjects, or all reports of the future.
+func (m *market) deleteReports() {
+	remove := &protocol.Remove{Kind: protocol.RemoveReports, Table: m.someTable(), Subjects: m.someKeys()}
+	limit := protocol.At(startOf(m.lastBar - oneOf[int64](m.rnd, 0, 5, 50)))
+	switch m.rnd.IntN(3) {
+	case 0:
+		remove.Range.To = limit
+	case 1:
+		remove.Range.From = limit
+	default:
+		remove.Subjects, remove.AllSubjects = nil, true
+		remove.Range.From = protocol.At(startOf(m.lastBar + 1))
+	}
+	m.write(remove)
+}
+
+// describeFromADay writes attributes that have applied for some days, or will apply from tomorrow.
+func (m *market) describeFromADay() {
+	day := oneOf(m.rnd, m.today.Load()+1, m.lastBar-m.rnd.Int64N(6))
+	m.describe(m.someKeys(), protocol.At(startOf(day)))
+}
+
+func (m *market) hide() {
+	subject := protocol.Subject{Key: m.keys[20], Tags: oneOf(m.rnd, []protocol.Tag{{Kind: oracle.HiddenKind}}, nil)}
+	update := protocol.SubjectUpdate{Subject: subject, Set: protocol.FieldTags}
+	m.write(&protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{update}})
+}
+
+func (m *market) changeCatalog() {
+	if m.rnd.IntN(2) == 0 {
+		m.define("px", oneOf(m.rnd, "cheap = rank(-pe)", "pe = volume / ttm(finance.eps)", "place = pct(close)"))
+		return
+	}
+	m.write(&protocol.PutTables{Tables: []protocol.Table{oneOf(m.rnd,
+		protocol.Table{Name: "px", Overdue: "3d"},
+		protocol.Table{Name: "finance", Overdue: "100d"},
+		protocol.Table{Name: "finance", ReportTypes: []string{"K", "Q"}},
+	)}})
+}
