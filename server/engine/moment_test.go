@@ -67,3 +67,16 @@ func TestAPastRankingFollowsTheNewestDayOfAnotherTable(t *testing.T) {
 		expect("after the removal", false)
 	}
 }
+
+// A ranking's own table does not end tomorrow, but that table does in a formula. Shards must agree
+// on a newest day for each.
+func TestAFormulaOnShardsIgnoresAFutureReportThatItsRankingSees(t *testing.T) {
+	a := openApplication(t, layout{shards: 2, split: allSplit}, 1)
+	a.quote("px", []string{"stray"}, -600)
+	q := &protocol.Snapshot{View: protocol.View{Table: "px", IDs: []string{"close"}, KnownAt: protocol.At(a.daysAgo(-700))},
+		Ranking: protocol.Ranking{Field: "close"}, Topic: "listed", Where: "place < 0.9"}
+	var r protocol.Result
+	if err := a.Query(q, &r); err != nil || r.Rows() == 0 {
+		t.Fatalf("%d rows and error %.300v", r.Rows(), err)
+	}
+}

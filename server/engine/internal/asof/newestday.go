@@ -14,6 +14,11 @@ func (m *Moment) DaySearch(rt *model.Root, history *series.Reader, slot int, f *
 	return model.DaySearch{Root: rt, History: history, Slot: slot, Filter: f, To: min(to, endOfDay(m.day))}
 }
 
+// DayFollowsEnd reports whether the query's day is after the day on which daily tables end. Only a
+// known_at in the future has that effect. A ranking's own table has no such end, and may then have
+// another newest day than the same table has in a formula.
+func (m *Moment) DayFollowsEnd() bool { return endOfDay(m.day) > m.until }
+
 // NewestDay returns the first second of a table's newest day among this node's subjects. The zero
 // TypeChoice stands for the table's default report types.
 func (m *Moment) NewestDay(rt *model.Root, history *series.Reader, slot int, types series.TypeChoice) (int64, error) {

@@ -45,6 +45,8 @@ type Table struct {
 	newestDay protocol.Optional[int64]
 	// lastVisible caches model.Table.LastVisibleDay for seekMonth.
 	lastVisible protocol.Instant
+	// OfRanking is set if a ranking has selected the reports. They then do not end tomorrow.
+	OfRanking bool
 }
 
 // Current is a subject's number together with its current report.

@@ -244,7 +244,7 @@ func (s *Session) auditRanking(r *Ranking) error {
 	if err := a.inspectKeysByDay(u, r, usages); err != nil {
 		return err
 	}
-	u.openResolved(&r.Condition, r.Subjects.Numbers)
+	u.openRanking(&r.Condition, r.Subjects.Numbers)
 	if r.Shown != nil {
 		u.reader.OwnTable().Shown = r.Shown
 	}

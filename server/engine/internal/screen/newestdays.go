@@ -14,10 +14,12 @@ import (
 type newestKey struct {
 	moment asof.Moment
 	types  string
+	// unended is set for a ranking's own table if it may see reports that the moment hides.
+	unended bool
 }
 
 func newestKeyOf(r *pit.Reader, t *pit.Table) newestKey {
-	return newestKey{r.For(t.Slot), string(t.Filter.TypeChoice.AppendKey(nil))}
+	return newestKey{r.For(t.Slot), string(t.Filter.TypeChoice.AppendKey(nil)), t.OfRanking && r.DayFollowsEnd()}
 }
 
 // FixNewestDays gives the newest days of split tables, by slot, to a query that reads each table at

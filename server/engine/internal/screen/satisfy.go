@@ -52,8 +52,8 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 		// No report counts, so no subject can satisfy the condition.
 		numbers = nil
 	}
-	u.openResolved(c, numbers)
-	// openResolved has divided the list itself into blocks. Switch to chunks if the members are
+	u.openRanking(c, numbers)
+	// openRanking has divided the list itself into blocks. Switch to chunks if the members are
 	// dense enough, so that the condition shares the cached columns of screens.
 	u.members.partitionOwned(numbers, "")
 	ownSubjects := u.members.count()
@@ -86,7 +86,7 @@ func (s *Service) AppendReported(ctx context.Context, view View, c *Condition, d
 	defer s.release(u)
 	view.Host = fixedHost(0)
 	u.start(ctx, view)
-	u.openResolved(c, numbers)
+	u.openRanking(c, numbers)
 	u.members.partitionOwned(numbers, "")
 	u.beginMarking()
 	for i := 0; i < u.Blocks() && u.reader.Proceed(); i++ {
@@ -131,6 +131,12 @@ func (u *universe) appendMarked(dst []uint32) ([]uint32, error) {
 		}
 	}
 	return dst, nil
+}
+
+// openRanking is openResolved for the reports that a ranking has selected.
+func (u *universe) openRanking(c *Condition, numbers []uint32) {
+	u.openResolved(c, numbers)
+	u.reader.OwnTable().OfRanking = true
 }
 
 // openResolved opens a universe of the subjects in numbers at the moment of c, with pieces of that
