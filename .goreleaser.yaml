@@ -6,6 +6,7 @@ dist: bin/release
 before:
   hooks: [scripts/licenses.sh bin/THIRD_PARTY_LICENSES, scripts/manual.sh bin/manual]
 
+# The Makefile reads the tags and flags of the first build. Without -buildvcs=false, go build fails in a checkout that another user owns.
 builds:
   - id: kamaitachi # everything in one program
     main: ./cmd/kamaitachi

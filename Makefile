@@ -2,16 +2,20 @@
 
 # One static binary: cgo is off everywhere but under the race detector, which needs it.
 export CGO_ENABLED = 0
-# The commit is stamped below; internal/base/version/VERSION has the version. Without -buildvcs=false go build fails in a checkout that
-# another user owns; with -trimpath everywhere libraries are compiled once for builds and tests.
-# What tests link needs no DWARF, and links faster without; make build sets its own -ldflags.
-export GOFLAGS += -buildvcs=false -trimpath -ldflags=-w
+# .goreleaser.yaml defines how a release is built. These are the tags and the flags of its first build.
+release_list   = $(shell sed -n 's/^ *$(1): \[\(.*\)\]$$/\1/p' .goreleaser.yaml | head -n 1 | tr -d ' ')
+comma         := ,
+RELEASE_TAGS  := $(call release_list,tags)
+RELEASE_FLAGS := $(subst $(comma), ,$(call release_list,flags))
+# Builds, tests and linters all use them, so that each library is compiled once. No program here keeps DWARF, so none is generated.
+export GOFLAGS += $(RELEASE_FLAGS) -tags=$(RELEASE_TAGS) -gcflags=all=-dwarf=false -ldflags=-w
 
+# The commit is stamped into the program; internal/base/version/VERSION has the version.
 COMMIT      := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
 STAMP        = -X github.com/kamaitachi/kamaitachi/internal/base/version.commit=$(COMMIT)
-BUILD        = go build -ldflags '$(STAMP)' -o bin/
-# scripts/licenses.sh covers the modules that a program with these tags links. archtest keeps all copies of the list equal.
-RELEASE_TAGS := grpcnotrace,arrow_json_stdlib
+# STRIP=-w keeps the symbols that perf and callgrind need to name functions.
+STRIP       ?= -s -w
+BUILD        = go build -ldflags '$(STRIP) $(STAMP)' -o bin/
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 GOLANGCI    := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 # Prints a line for each package as it is done, and the whole output of what failed; SUM_ARGS go to it.
@@ -67,7 +71,7 @@ help: ## list the targets
 build: ## bin/kamaitachi, and master, slave, gateway and the load tools under the manual's names
 	$(BUILD) ./cmd/...
 
-program: ## bin/kamaitachi alone
+program: ## bin/kamaitachi alone, as a release ships it
 	$(BUILD) ./cmd/kamaitachi
 
 man: program ## man pages of all commands, in bin/man
@@ -192,7 +196,7 @@ INVARIANTS = ./client ./client/internal/clienttest ./gateway ./protocol ./httpco
 	./internal/data/jsonscan ./server ./internal/cluster/wire ./server/cache ./server/engine/...
 
 invariants: ## tests in builds that poison borrowed buffers and check the engine after each write
-	$(SUM) --packages '$(INVARIANTS)' -- -tags invariants $(TESTFLAGS) -p $(JOBS)
+	$(SUM) --packages '$(INVARIANTS)' -- -tags $(RELEASE_TAGS),invariants $(TESTFLAGS) -p $(JOBS)
 
 histories: ## random histories of the engine against the oracle, many of them (CHECKS=1000 of each kind)
 	$(SUM) -- -vet=off ./server/engine ./server/engine/internal/series ./server/engine/internal/derived -timeout 2h -rapid.checks $(CHECKS)
@@ -228,7 +232,7 @@ torture-mutants: ## check that the torture suite catches each deliberate bug (AR
 # The linker lets the simulation at a table of the runtime (internal/test/simulation/idle_test.go).
 simulation: ## clusters of three voters and a non-voter in simulated time, over simulated networks, disks and clocks that fail (MINUTES=1; SEED=4711: that one again)
 	@mkdir -p bin/simulation
-	$(if $(filter-out 0,$(SEED)),GOMAXPROCS=1) go test -tags simulation -ldflags='-w -checklinkname=0' -count=1 -timeout 0 -v \
+	$(if $(filter-out 0,$(SEED)),GOMAXPROCS=1) go test -tags $(RELEASE_TAGS),simulation -ldflags='-w -checklinkname=0' -count=1 -timeout 0 -v \
 		./internal/test/simulation -run Simulation -minutes $(MINUTES) -seed $(SEED) -traces $(CURDIR)/bin/simulation $(ARGS)
 
 simulation-mutants: ## check that the simulation catches each deliberate bug (ARGS='-only vote')
@@ -264,10 +268,9 @@ arm-test: nats-server ## test assembly's portable twins, float arithmetic and th
 windows-test: ## test the Windows programs under Wine, which it installs on Debian (ARGS='-run Demo')
 	scripts/windows-test.sh $(ARGS)
 
-# With the tags of make release, so that both use the same compiled packages.
 vet-others: ## go vet of everything for Windows and for macOS
-	GOOS=windows GOARCH=amd64 go vet -tags $(RELEASE_TAGS) ./...
-	GOOS=darwin GOARCH=arm64 go vet -tags $(RELEASE_TAGS) ./...
+	GOOS=windows GOARCH=amd64 go vet ./...
+	GOOS=darwin GOARCH=arm64 go vet ./...
 
 deploy: ## check manifests, units and images; install and start the package
 	cd deploy/lint && go vet ./... && $(VERBOSE) -timeout $(TIMEOUT) ./...
@@ -283,10 +286,9 @@ image-test: ## build the container image without an engine, and let it serve, ba
 	scripts/image-test.sh
 
 .PHONY: wheels wheels-test
-wheels: ## Python wheels of the client, and of the program for this platform, in bin/wheels
+wheels: program ## Python wheels of the client, and of the program for this platform, in bin/wheels
 	rm -rf bin/wheels
-	go build -tags $(RELEASE_TAGS) -ldflags '-s -w $(STAMP)' -o bin/stripped/kamaitachi ./cmd/kamaitachi
-	PYTHON='$(PYTHON)' scripts/wheels.sh bin/wheels bin/stripped/kamaitachi
+	PYTHON='$(PYTHON)' scripts/wheels.sh bin/wheels bin/kamaitachi
 
 wheels-test: wheels ## install the wheels into a new environment, and run the first example of docs/guides/research.md
 	scripts/wheels-test.sh bin/wheels

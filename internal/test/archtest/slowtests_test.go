@@ -129,6 +129,7 @@ func TestQuickAndSlowTargetsRunEachTestOnce(t *testing.T) {
 	root := t.TempDir()
 	err = os.CopyFS(root, fstest.MapFS{
 		"Makefile":               {Data: makefile},
+		".goreleaser.yaml":       {},
 		"go.mod":                 {Data: []byte("module example.com/m\n")},
 		"quick/a_test.go":        testFile("quick", "TestQuick"),
 		"mixed/a_test.go":        testFile("mixed", "TestSlow", "TestSlowStart"),

@@ -105,7 +105,7 @@ func build(name, pkg, tag string) (string, error) {
 	}
 	defer unlock()
 	program := filepath.Join(dir, name)
-	cmd := raceflag.Build("-trimpath", "-tags", tag, "-o", program, "github.com/kamaitachi/kamaitachi/"+pkg)
+	cmd := raceflag.Build("-trimpath", "-tags", raceflag.Tags(tag), "-o", program, "github.com/kamaitachi/kamaitachi/"+pkg)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}

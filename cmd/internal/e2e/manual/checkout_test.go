@@ -153,7 +153,8 @@ func freePorts(t *testing.T, n int) (ports []string) {
 func (c *checkout) shell(script string) *exec.Cmd {
 	cmd := exec.Command("bash", "-c", script)
 	cmd.Dir = c.dir
-	cmd.Env = append(os.Environ(), "CLUSTER_UNTIL_INPUT_ENDS=1", "GOFLAGS=-trimpath -buildvcs=false -ldflags=-w", "CGO_ENABLED=0",
+	goFlags := "GOFLAGS=-trimpath -buildvcs=false -ldflags=-w " + os.Getenv("GOFLAGS")
+	cmd.Env = append(os.Environ(), "CLUSTER_UNTIL_INPUT_ENDS=1", goFlags, "CGO_ENABLED=0",
 		"PATH="+filepath.Join(c.dir, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	if addr := c.words(defaultAddress); addr != defaultAddress && !asksEtcd.MatchString(script) {
 		cmd.Env = append(cmd.Env, "KAMAITACHI_ADDR="+addr)

@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 )
 
 var (
@@ -138,7 +139,7 @@ func suiteOf(root, pkg string) *suite {
 		only:    pkg != suitePackage,
 		commands: func(overlay string) [][]string {
 			return [][]string{
-				{"build", "-trimpath", "-tags", "crashpoints", "-overlay", overlay, "-o", program, "./cmd/kamaitachi"},
+				{"build", "-trimpath", "-tags", raceflag.Tags("crashpoints"), "-overlay", overlay, "-o", program, "./cmd/kamaitachi"},
 				{"test", "-c", "-trimpath", "-overlay", overlay, "-o", tests, "./" + pkg},
 			}
 		},
@@ -170,8 +171,8 @@ func simulationSuite(root string) *suite {
 	tests := filepath.Join(root, "bin/test/simulation.test")
 	return &suite{
 		commands: func(overlay string) [][]string {
-			return [][]string{{"test", "-c", "-trimpath", "-tags", "simulation", "-ldflags", "-checklinkname=0", "-overlay", overlay, "-o", tests,
-				"./internal/test/simulation"}}
+			return [][]string{{"test", "-c", "-trimpath", "-tags", raceflag.Tags("simulation"), "-ldflags", "-checklinkname=0",
+				"-overlay", overlay, "-o", tests, "./internal/test/simulation"}}
 		},
 		test: func(*mutant) *exec.Cmd {
 			return exec.Command(tests, "-test.run", "^TestSimulation$", "-test.v", "-test.timeout", "1h", "-minutes", fmt.Sprint(*minutes),
