@@ -19,14 +19,14 @@ const instructionsFigure = "instructions_per_request"
 // These are the numbers of requests in a round. They are large enough that the node's periodic work
 // adds little to a count.
 const (
-	countedScenarios = 4_000
+	countedScenarios = 12_000
 	countedPages     = 100
 	countedMovers    = 600 // Most of these are answered from the reply cache.
 	countedTicks     = 20
 )
 
 // instructionsSuite is what `make bench-instructions` runs. Both builds get the same requests on
-// one connection, so the counts repeat even on a busy machine. They leave out the kernel, the
+// one connection, so the counts depend little on other load. They leave out the kernel, the
 // garbage collector and the processor's caches.
 var instructionsSuite = []*benchmark{
 	countedScenario("period", "scenario 1", nothingCached, bench.PeriodOfSome),
@@ -47,7 +47,7 @@ var instructions = metric{name: "instructions", take: func(s *sample) float64 { 
 
 func counted(name, what, cached string, open func(context.Context, *trial) (meter, error)) *benchmark {
 	return &benchmark{
-		name: instructionsGroup + "-" + name, what: what, cached: cached, rounds: DefaultLargeRounds,
+		name: instructionsGroup + "-" + name, what: what, cached: cached,
 		sides:  []side{sideFunc{subject, open}},
 		builds: ratio{of: instructions, floor: 1.03, strict: true, anyBuild: true},
 	}
