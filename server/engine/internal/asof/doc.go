@@ -15,15 +15,15 @@
 // No cache chooses fields of a moment for its key. It uses one of these values whole:
 //
 //   - A value that is computed from one subject's reports has the Limits of each table that it
-//     reads. Limits are narrowed to the dates that the table has, so dates that see the same reports
-//     share a key. If the value depends on the query's day, it also has Moment.AppendDayKey. If
-//     splits adjust it, it also has the Splits of each table.
+//     reads. Limits are narrowed to the dates that the table has, so dates that see the same
+//     reports share a key. If the value depends on the query's day, it also has
+//     Moment.AppendDayKey. If splits adjust it, it also has the Splits of each table.
 //   - A value that depends on other subjects or shards, or that writes keep up to date, has the
 //     Moment. Narrowed limits would not do, because they hold for one root of one node.
 //
 // All these types are comparable, and their keys as bytes are digests of the whole value. A new
-// rule is therefore in every key as soon as it has a field. Only Moment.ForFormulas takes rules out
-// of a key.
+// rule is therefore in every key as soon as it has a field. Only Moment.ForFormulas and
+// Limits.AppendRulesKey take fields out of a key, each by name.
 //
 // A time is in seconds since 1970-01-01 UTC, and a day is in days since that date. A limit that is
 // held as a time is series.Latest if it is not given.

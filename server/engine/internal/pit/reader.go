@@ -15,8 +15,8 @@ import (
 )
 
 // This file holds the Reader, which carries the state of one query: the root, the moment, the
-// first error, and the tables that the query has opened. Reader.Table opens a table under the limits
-// of the moment. The interfaces Views, Sections and Ends are implemented by the callers,
+// first error, and the tables that the query has opened. Reader.Table opens a table under the
+// limits of the moment. The interfaces Views, Sections and Ends are implemented by the callers,
 // which own the caches that this package knows nothing of.
 
 // Views supplies snapshots of tables at a past point in time. Such a snapshot holds the current

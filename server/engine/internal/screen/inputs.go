@@ -88,8 +88,8 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 			use.subjects = cl.reader.Root
 			use.live = use.live && !cl.reader.PastAttributes()
 		}
-		// The value depends on the query's day, either directly, or because stock splits apply up to
-		// that day, or because ages count from it.
+		// The value depends on the query's day, either directly, or because stock splits apply up
+		// to that day, or because ages count from it.
 		if inputs.Dated || adjusted || len(inputs.Ages) > 0 {
 			cacheKey = cl.reader.AppendDayKey(cacheKey)
 		}
