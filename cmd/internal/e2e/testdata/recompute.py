@@ -18,6 +18,8 @@ import pandas as pd
 
 NAN = float("nan")
 DAY = pd.Timedelta(days=1)
+# Documented: a screen leaves out a company whose last price is older than the newest price by more than this.
+OVERDUE = 14 * DAY
 RETURN = "(adj_close / ago(adj_close, 1d) - 1)"
 MOVE = "(adj_close - ago(adj_close, 1d))"
 RSI = f"100 - 100 / (1 + rma(max({MOVE}, 0), 14d) / rma(max(-{MOVE}, 0), 14d))"
@@ -219,8 +221,9 @@ def main():
     rolling = {symbol: rolling_measures(px, market) for symbol, px in prices.items()}
     for date in DATES:
         wanted, irregular = {}, {}
+        newest = prices["QQQ"][:date].index[-1]
         for symbol, px in prices.items():
-            if len(px := px[:date]):
+            if len(px := px[:date]) and newest - px.index[-1] <= OVERDUE:
                 measures, irregular[symbol] = filing_measures(filings[symbol], px, pd.Timestamp(date))
                 wanted[symbol] = {**rolling[symbol].iloc[len(px) - 1].to_dict(), **latest_measures(px), **measures}
         given = node.screen(date, list(wanted["IBM"]))
