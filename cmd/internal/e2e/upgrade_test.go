@@ -212,8 +212,8 @@ func checkRulesForWrites(t *testing.T, sdk *client.Client) {
 	}
 }
 
-// A master of this version takes every write of the base level while an old member is down. Nodes of
-// the previous release apply its entries, and as master pass them on.
+// A master of this version takes every write of the base level while an old member is down. Nodes
+// of the previous release apply its entries, and as master pass them on.
 func TestMastersOfBothVersionsTakeTurns(t *testing.T) {
 	if *oldProgram == "" {
 		t.Skip("needs the program of an older version; run make upgrade")

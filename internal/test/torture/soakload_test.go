@@ -28,7 +28,7 @@ const (
 	soakPause    = 40 * time.Millisecond
 	// soakPassing is how many subjects exist at a time that appear and are deleted.
 	soakPassing = 50
-	// soakCorrectedAfter is the time in seconds from a report's date to the declaration of its correction.
+	// soakCorrectedAfter is the time in seconds from a report's date to its correction.
 	soakCorrectedAfter = 150 * daySeconds
 )
 
