@@ -209,6 +209,9 @@ func (s *soak) readJSON(ctx context.Context, n int) error {
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
 	s.note(began)
+	if answer.StatusCode == http.StatusServiceUnavailable && bytes.Contains(text, []byte("too many requests")) {
+		return protocol.ErrOverloaded // It counts as refused, as it does over the native protocol.
+	}
 	if err == nil && (answer.StatusCode != http.StatusOK || bytes.Contains(text, []byte(`"status_code":4`))) {
 		err = fmt.Errorf("%s %s: %s: %.200s", q.path, body, answer.Status, text)
 	}
