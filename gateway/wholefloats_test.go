@@ -124,7 +124,8 @@ func TestWholeFloatsCountAsIntegersAtANodeAndAGateway(t *testing.T) {
 
 // These rankings form a bundle, which carries their headers unchanged.
 func TestABundleMayHaveHeadersWithFloats(t *testing.T) {
-	nc := greetWith(t, before(t, wire.Limits{}, realNode(t).Addr().String()).Addr(), protocol.AllFeatures().Names()...)
+	node := &bundling{answer: answerAll}
+	nc := speak(t, before(t, wire.Limits{}, scripted(t, withBundles, node.reply)))
 	var frames []byte
 	for id := range uint64(4) {
 		h, payload, err := protocol.DecodeRequest(frameOf(protocol.RequestHeader{ID: id + 1})[protocol.FramePrefix:])
