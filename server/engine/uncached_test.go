@@ -34,6 +34,7 @@ type cacheSetup struct {
 var (
 	oneNode       = layout{shards: 1, split: allSplit}
 	eagerNode     = layout{shards: 1, split: allSplit, chunks: true}
+	threeShards   = layout{shards: 3, split: allSplit}
 	splitPrices   = layout{shards: 2, split: func(table string) bool { return table == "px" }, chunks: true}
 	shortOfMemory = layout{shards: 1, split: allSplit,
 		options: engine.Options{ColumnBytes: 400_000, OrderBytes: 200_000, HistoryBytes: 600_000}.WithBlockRows(4)}
@@ -41,9 +42,10 @@ var (
 
 // cacheSetups take about equally long, since the slower ones have fewer steps.
 var cacheSetups = []cacheSetup{
-	{name: "one node", layout: oneNode, steps: 16},
-	{name: "rankings", layout: oneNode, steps: 50, scope: cachetest.Rankings},
-	{name: "three shards", layout: layout{shards: 3, split: allSplit}, steps: 10},
+	{name: "one node", layout: oneNode, steps: 14},
+	{name: "rankings", layout: oneNode, steps: 50, scope: cachetest.Rankings, wide: true},
+	{name: "three shards", layout: threeShards, steps: 8},
+	{name: "rankings on shards", layout: threeShards, steps: 16, scope: cachetest.Rankings},
 	{name: "eager caches", layout: eagerNode, steps: 12, wide: true},
 	{name: "some caches off", layout: oneNode, steps: 12, someOff: true},
 	{name: "only prices split", layout: splitPrices, steps: 8},
@@ -59,8 +61,8 @@ func TestNoCacheChangesAResult(t *testing.T) {
 	seeds := cachetest.Seeds(max(histories()*2/5, 2*len(cacheSetups)))
 	finished := 0
 	t.Cleanup(func() {
-		if unused := engineCaches &^ used; unused != 0 && finished == len(seeds) && len(seeds) > 1 {
-			t.Errorf("no history has used these caches: %v", unused)
+		if finished == len(seeds) && len(seeds) > 1 {
+			useRemainingCaches(t, engineCaches&^used, slices.Max(seeds)+1)
 		}
 	})
 	for _, seed := range seeds {
@@ -77,6 +79,23 @@ func TestNoCacheChangesAResult(t *testing.T) {
 			used |= usedHere
 			finished++
 		})
+	}
+}
+
+// useRemainingCaches runs the histories from a seed on until they have used some caches, which a
+// few histories may miss by chance. It fails if one of these caches stays unused.
+func useRemainingCaches(t *testing.T, unused caches.Set, firstSeed uint64) {
+	const maxHistories = 64
+	for seed := firstSeed; unused != 0 && seed < firstSeed+maxHistories; seed++ {
+		t.Logf("running the history %d, since none has used: %v", seed, unused)
+		used, err := runCacheHistory(seed, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		unused &^= used
+	}
+	if unused != 0 {
+		t.Errorf("no history has used these caches: %v", unused)
 	}
 }
 
