@@ -29,7 +29,7 @@ var currencies = []string{"fx:A", "fx:B", "fx:C"}
 // are exact even where they slide.
 var formulas = map[string][]string{
 	"finance": {
-		"trailing = ttm(eps)", "yield = eps / px.close", "size = rank(sales)", `versus = sales / of("index", book)`,
+		"trailing = ttm(eps)", "yield = ttm(eps) / px.close", "size = rank(sales)", `versus = sales / of("index", book)`,
 		"traded = sales + mean(px.volume, 3d, 1)", "cover = book / px.close", `dollars = sales * of(tag("currency"), fx.rate)`,
 	},
 	"px": {

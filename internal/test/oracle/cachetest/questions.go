@@ -2,6 +2,7 @@ package cachetest
 
 import (
 	"bytes"
+	"cmp"
 	"math/rand/v2"
 	"strings"
 
@@ -22,12 +23,14 @@ var (
 	// exactExpressions have the same bits whether or not their windows slide.
 	exactExpressions = []string{
 		"px.close", "px.volume", "px.pe", "px.pb", "px.usd", "px.relative", "px.trend", "px.turnover", "px.place", "px.cheap",
-		"px.peak", "px.recent", "finance.eps", "finance.sales", "finance.trailing", "finance.yield", "finance.size",
+		"px.peak", "px.recent", "finance.sales", "finance.trailing", "finance.yield", "finance.size",
 		"mean(px.volume, 5d, 1)", "max(px.volume, 9d, 1)", "sum(px.close, 3d, 1)", "ago(px.close, 1d)", "sq(finance.eps)",
-		"ttm(finance.sales)", "yoy(finance.eps)", "max(finance.book, 4q, 1)", "px.close within 3d", "rank(px.close)",
-		`pct(finance.sales, by = tag("sector"))`, "max(rank(px.close), 2d, 1)", "ahead(px.close, 1d)",
+		"ttm(finance.eps)", "yoy(finance.eps)", "max(finance.book, 4q, 1)", "px.close within 3d", "rank(px.close)",
+		`pct(finance.sales, by = tag("sector"))`, "max(rank(px.close), 2d, 1)",
 		`sum(of("index", px.volume), 3d, 1)`, `of(tag("currency"), fx.rate)`,
 	}
+	// unsortableExpressions are exact too, but the engine rejects them as sort keys.
+	unsortableExpressions = []string{"ahead(px.close, 1d)", "finance.eps"}
 	// roundedExpressions may round differently in a query at many dates.
 	roundedExpressions = []string{"stdev(px.volume, 5d, 2)", "ema(px.close, 2d)", "stdev(finance.sales, 4q, 2)"}
 
@@ -54,7 +57,7 @@ const (
 type question struct {
 	kind  *kind
 	table string
-	// expressions are the columns of a screen, and the first is its sort key.
+	// expressions are the columns of a screen, and the first two may be its sort keys.
 	expressions [3]string
 	rounded     string
 	// fields are the columns of a ranking or a history, as indexes into the table's fields. They
@@ -171,6 +174,7 @@ func (m *market) drawQuestion(k *kind) question {
 	for i := range q.expressions {
 		q.expressions[i] = oneOf(m.rnd, exactExpressions...)
 	}
+	q.expressions[2] = cmp.Or(rarely(m.rnd, unsortableExpressions...), q.expressions[2])
 	q.fields[0] = m.rnd.Int()
 	q.fields[1] = oneOf(m.rnd, q.fields[0], m.rnd.Int())
 	q.list = append([]string{benchmark}, m.keys[m.rnd.IntN(listedKeys/2):][:oneOf(m.rnd, 5, 20, 50)]...)
