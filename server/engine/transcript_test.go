@@ -151,6 +151,8 @@ func transcriptQueries(s *sharded) []namedQuery {
 	columns := []protocol.ScreenColumn{{Of: "close"}, {Of: "name"}, {Of: "report_date"}, {As: "g", Of: `tag("g")`}, {As: "high", Of: "close > 14"}}
 	noticed := splitRanking("finance", "eps", 0, protocol.All)
 	noticed.Notices = true
+	knownLater := splitRanking("px", "close", 0, 3)
+	knownLater.Where, knownLater.KnownAt = "place < 3", protocol.At(splitDay(100_000))
 	return []namedQuery{
 		{"ranking", splitRanking("px", "close", 0, 3)},
 		{"ranking with notices", noticed},
@@ -182,6 +184,7 @@ func transcriptQueries(s *sharded) []namedQuery {
 		{"values of permitted tables", &protocol.ListValues{Of: "tag.g", Permitted: []string{"px"}}},
 		{"ranks inside a window", &protocol.Screen{Table: "px", Where: "sum(rank(close), 2d) < 6"}},
 		{"notice of missing data", &protocol.Screen{Table: "px", Where: "mean(close, 5d) > 0", Notices: true}},
+		{"ranking as known in the future", knownLater},
 	}
 }
 

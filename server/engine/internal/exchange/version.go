@@ -13,7 +13,7 @@ const (
 	// none.
 	Surveys Version = 1
 	// Reads are the calls of a query. A node that finds too few others of its version forwards it.
-	Reads Version = 8
+	Reads Version = 9
 )
 
 // otherVersion is in the response with which a node declines a version. It is part of the protocol:

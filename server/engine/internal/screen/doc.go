@@ -55,7 +55,7 @@
 //
 //  1. plan.go states the steps of a query, and plan_screen.go runs them for a screen. session.go
 //     and service.go hold the state of one query and of all queries.
-//  2. universe.go opens the universe at a point in time (point.go), and members.go partitions it
+//  2. universe.go opens the universe at a moment (package asof), and members.go partitions it
 //     into blocks. overdue.go and options.go narrow it.
 //  3. compiler.go, parse.go and programs.go compile expressions and cache the programs. link.go
 //     links the programs of screens with filters or a selection.
