@@ -8,14 +8,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-func TestTheClientAddsTopicsForANodeThatCannot(t *testing.T) {
-	stored := &protocol.Subject{Key: "A", Topics: []string{"sp500"}}
+func TestUpdateSubjectsLetsTheNodeAddTopics(t *testing.T) {
 	written := make(chan protocol.PutSubjects, 1)
 	n := startNode(func(p *peer, q request) {
 		switch q.Op {
 		case protocol.OpSubjects:
-			p.reply(q, 1, &protocol.SubjectList{Subjects: []*protocol.Subject{stored}})
-			return
+			t.Error("the client has read the stored topics")
 		case protocol.OpPutSubjects:
 			var w protocol.PutSubjects
 			if err := w.Decode(q.later().payload); err != nil {
@@ -36,7 +34,7 @@ func TestTheClientAddsTopicsForANodeThatCannot(t *testing.T) {
 	}
 	w := <-written
 	u := w.Subjects[0]
-	if u.TopicMode != protocol.ReplaceTopics || !slices.Equal(u.Topics, []string{"sp500", "ndx"}) || w.Expected != protocol.SubjectDigest(stored, nil) {
+	if u.TopicMode != protocol.AddUndatedTopics || !slices.Equal(u.Topics, []string{"ndx"}) {
 		t.Errorf("the node received %+v", w)
 	}
 }
