@@ -52,7 +52,7 @@ describe("tokens", { concurrency: true, timeout: 120_000 }, () => {
   })
 
   test("a delayed history is stale", async () => {
-    const client = new Client({ url: node, fetch: async () => new Response("{}", { headers: { "Kamaitachi-Delayed": "data_late; since=7" } }) })
+    const client = new Client({ url: node, fetch: async () => Response.json({ stale: { code: "data_late", since: 7 } }) })
     const { stale } = await client.history({ ...screen, subject: "a" })
     assert.deepEqual([stale.code, stale.since], ["data_late", 7])
   })

@@ -15,6 +15,8 @@ func TestEveryReadNamesTheCauseOfADelay(t *testing.T) {
 		s.must(err)
 	}
 	define(protocol.Table{Name: "finance", Formulas: []protocol.Formula{{ID: "price", Expression: "px.close"}}})
+	chart := protocol.Screen{Columns: []protocol.ScreenColumn{{Of: "close"}}}
+	define(protocol.Table{Name: "px", Screens: []protocol.SavedScreen{{Name: "chart", Screen: chart}}})
 	const list = `{"table":"px","ids":"close","subjects":"33:1"}`
 	reads := map[string][]screenRequest{
 		"prices": {
@@ -23,6 +25,7 @@ func TestEveryReadNamesTheCauseOfADelay(t *testing.T) {
 			{path: "/api/v2/screen", body: savedRequest.body}, {path: "/api/v2/groups", body: `{"table":"px","by":"close"}`},
 			{path: "/api/v2/explain", body: `{"table":"px","where":"close > 0","subject":"33:1"}`},
 			{path: "/api/v2/panel", body: `{"table":"px","columns":["close"]}`}, {path: "/api/v2/export?table=px"}, {savedPath, "", "If-None-Match", "*"},
+			{path: "/api/v2/history", body: `{"saved":"chart","subject":"33:1"}`},
 		},
 		"filings": {{path: "/api/v2/snapshot", body: `{"table":"finance","ids":"price","subjects":"33:1"}`}},
 		"ann":     {savedRequest, {path: savedPath}},
