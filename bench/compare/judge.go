@@ -20,7 +20,7 @@ func (b *benchmark) result(entrants []*entrant) *ContestResult {
 	for _, e := range entrants {
 		byLabel[e.label()] = e
 		if len(e.samples) == 0 {
-			e = e.joined(slicesPerRound) // It was measured only in slices, or is absent.
+			e = e.joined(e.slicesInRound) // It was measured only in slices, or is absent.
 		}
 		r.Sides = append(r.Sides, e.result())
 	}

@@ -72,6 +72,8 @@ type entrant struct {
 	absent  error
 	samples []*sample // There is one for each round.
 	slices  []*sample // Only the two builds of a sliced ratio have these.
+	// slicesInRound is the number of slices that stand for one round.
+	slicesInRound int
 }
 
 // measure runs a benchmark and stops the servers that only it uses.

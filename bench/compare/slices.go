@@ -15,13 +15,13 @@ import (
 // almost the same machine, and the median of many pairs ignores those that did not.
 
 const (
-	// slicesPerRound is the number of pairs that replace one round.
+	// slicesPerRound is the least number of pairs that replace one round.
 	slicesPerRound = 30
 	// usualSlice is the number of requests in a slice, if their duration is within the bounds.
 	usualSlice = 200
 	// A slice lasts between these shares of Options.Time. The CPU clock does not resolve a shorter
 	// one, and a longer one would make the benchmarks of slow requests take minutes.
-	shortestSlice, longestSlice = 0.04, 0.1
+	shortestSlice, longestSlice = 0.01, 0.1
 	// clockLag is the wait before the CPU time of a slice is read. The clock of a process lacks the
 	// latest work of a thread until that thread sleeps.
 	clockLag = 2 * time.Millisecond
@@ -60,6 +60,10 @@ func (s *slicing) calibrate(warm *bench.Outcome, least int) {
 	s.inRound = max(1, int(perRound)/s.requests)
 }
 
+// pairsInRound returns the number of pairs that replace one round. Short slices are noisier, so
+// there are as many as fill the round.
+func (s *slicing) pairsInRound() int { return max(slicesPerRound, s.inRound) }
+
 // beforeEachRound returns a meter that calls prepare before each round of m. In slices, it calls
 // prepare once for as many requests as a round has, so that the load stays the same.
 func (t *trial) beforeEachRound(prepare caller, m meter) meter {
@@ -77,10 +81,11 @@ func (t *trial) beforeEachRound(prepare caller, m meter) meter {
 
 // measureSlices compares the two builds, and returns their meters to rounds.
 func (t *trial) measureSlices(ctx context.Context, builds []*entrant, rounds int) error {
-	err := alternate(ctx, builds, rounds*slicesPerRound)
+	pairs := t.slices.pairsInRound()
+	err := alternate(ctx, builds, rounds*pairs)
 	t.slices = nil
 	for _, e := range builds {
-		e.slices = e.samples
+		e.slices, e.slicesInRound = e.samples, pairs
 		e.samples = nil
 	}
 	return err

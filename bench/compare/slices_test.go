@@ -102,7 +102,7 @@ func TestBothBuildsGetTheSameNumbersOfRequestsAndWrites(t *testing.T) {
 }
 
 func TestTheSizeOfASliceFollowsTheSpeedOfItsRequests(t *testing.T) {
-	for perSecond, want := range map[int][]int{500_000: {20_000, 25}, 3_000: {200, 15}, 500: {50, 10}, 20: {8, 2}} {
+	for perSecond, want := range map[int][]int{500_000: {5_000, 100}, 3_000: {200, 15}, 500: {50, 10}, 20: {8, 2}} {
 		s := slicing{round: time.Second}
 		s.calibrate(&bench.Outcome{Requests: perSecond, Elapsed: time.Second}, 8)
 		if got := []int{s.requests, s.inRound}; !slices.Equal(got, want) {
