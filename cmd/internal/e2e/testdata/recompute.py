@@ -20,6 +20,8 @@ NAN = float("nan")
 DAY = pd.Timedelta(days=1)
 # Documented: a screen leaves out a company whose last price is older than the newest price by more than this.
 OVERDUE = 14 * DAY
+# Documented: the values of a filing are missing once its period ended longer ago than this.
+OVERDUE_FILING = 550 * DAY
 RETURN = "(adj_close / ago(adj_close, 1d) - 1)"
 MOVE = "(adj_close - ago(adj_close, 1d))"
 RSI = f"100 - 100 / (1 + rma(max({MOVE}, 0), 14d) / rma(max(-{MOVE}, 0), 14d))"
@@ -143,7 +145,7 @@ class Filings:
         return False
 
 
-def filing_measures(rows, px, date):
+def filing_measures(rows, px, date, newest):
     """Maps expressions, asked of the price table, to their values; and reports whether the filings are irregular."""
     now = Filings(rows, date)
     if now.last is None:
@@ -152,13 +154,18 @@ def filing_measures(rows, px, date):
     days = px.close.tail(100)
     known = {d: Filings(rows, d) for d in sorted({max(r.crawl_date, r.end_date) for r in rows}) if d <= date}
     earnings = pd.Series({d: f.trailing("eps_diluted") for d, f in known.items()}).reindex(days.index, method="ffill")
-    return {
+    ends = pd.Series({d: f.last.end_date for d, f in known.items()}).reindex(days.index, method="ffill")
+    earnings = earnings.where(days.index - ends <= OVERDUE_FILING)
+    current = {
         "yoy(finance.operating_revenue)": now.growth("revenues"),
         "sq(finance.operating_revenue)": now.quarter(0, "revenues"),
         "ttm(finance.operating_revenue)": now.trailing("revenues"),
         "ttm(finance.parent_holder_net_profit)": now.trailing("net_income"),
         "ttm(finance.cash_flow_op)": now.trailing("cash_flow_op", cumulative=True),
         "ttm(finance.eps_diluted) / close": now.trailing("eps_diluted") / px.close.iloc[-1],
+    }
+    return {
+        **(current if newest - now.last.end_date <= OVERDUE_FILING else {}),
         "mean(ttm(finance.eps_diluted) / close, 100d, 20)": (earnings / days).rolling(100, min_periods=20).mean().iloc[-1],
     }, any(f.irregular() for f in known.values())
 
@@ -196,7 +203,7 @@ class Node:
 def load(args, node):
     """Imports a share of the companies, and returns their prices and filings by symbol."""
     prices = pd.read_csv(args.prices, keep_default_na=False, na_values=[""])
-    symbols = set(sorted(prices.symbol.unique())[::args.every]) | {"QQQ", "IBM", "AAPL", "COST", "KR", "NFLX"}
+    symbols = set(sorted(prices.symbol.unique())[::args.every]) | {"QQQ", "IBM", "AAPL", "COST", "KR", "NFLX", "FOX", "QRVO", "Z"}
     prices = prices[prices.symbol.isin(symbols)]
     canonical = prices.assign(symbol="us:" + prices.symbol).rename(columns={"symbol": "subject", "date": "report_date"})
     node.load(canonical, "-table", "px", "-create")
@@ -224,7 +231,7 @@ def main():
         newest = prices["QQQ"][:date].index[-1]
         for symbol, px in prices.items():
             if len(px := px[:date]) and newest - px.index[-1] <= OVERDUE:
-                measures, irregular[symbol] = filing_measures(filings[symbol], px, pd.Timestamp(date))
+                measures, irregular[symbol] = filing_measures(filings[symbol], px, pd.Timestamp(date), newest)
                 wanted[symbol] = {**rolling[symbol].iloc[len(px) - 1].to_dict(), **latest_measures(px), **measures}
         given = node.screen(date, list(wanted["IBM"]))
         if given.keys() != wanted.keys():
