@@ -2,6 +2,8 @@ package httpcompat
 
 import (
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
@@ -106,7 +108,17 @@ func (s *searchResult) appendJSON(dst []byte) []byte {
 			dst = render.AppendRow(dst, &part.Result, &part.labels, g)
 		}
 	}
-	return append(render.AppendInteger(dst, `],"count":`, int64(s.total)), '}')
+	dst = append(render.AppendInteger(dst, `],"count":`, int64(s.total)), '}')
+	return render.AppendRenamed(dst, s.renamed())
+}
+
+// renamed returns the former keys that have found rows on the page, in any table.
+func (s *searchResult) renamed() (all []protocol.Renamed) {
+	for _, part := range s.parts {
+		all = append(all, part.Renamed...)
+	}
+	slices.SortFunc(all, func(a, b protocol.Renamed) int { return strings.Compare(a.From, b.From) })
+	return slices.Compact(all)
 }
 
 func (s *searchResult) frame() *dataframe.Frame {

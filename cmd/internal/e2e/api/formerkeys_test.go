@@ -43,6 +43,8 @@ func TestAnEndUserFindsOnlyGrantedSubjectsByOtherNames(t *testing.T) {
 		t.Errorf("the header of an export is %q", header)
 	}
 
+	r.want(200, `POST /data/v1/search {"tableId":"quotes","subjectIds":["s01","s02"]}`, `"renamed":{"s01":"OTHER"}`)
+
 	r.want(400, `POST rows {"table":"quotes","rows":[{"subject":"s28","report_date":"2024-01-02","last":1}]}`, `renamed to \"NEW\"`)
 	r.want(400, `POST subjects [{"subject":"s28"}]`, "reuse_keys")
 	r.write(`POST subjects?reuse_keys=true [{"subject":"s28"}]`)
