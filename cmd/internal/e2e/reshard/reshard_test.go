@@ -295,6 +295,10 @@ func TestLongBackupOfShardsIsOneMoment(t *testing.T) {
 	fill(t, sdk)
 	_, err := sdk.Rename(t.Context(), &protocol.Rename{From: key(0), To: otherShard(key(0))})
 	must(t, err)
+	// A new subject takes the former key, which the writes below name.
+	reuse := protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: protocol.Subject{Key: key(0)}}}, ReuseKeys: true}
+	_, err = sdk.PutSubjects(t.Context(), &reuse)
+	must(t, err)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var writer sync.WaitGroup
