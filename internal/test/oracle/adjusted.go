@@ -80,16 +80,23 @@ func (m *Model) ratiosOf(t *protocol.Table) (source *protocol.Table, column int)
 	return source, columnNamed(source, indicator)
 }
 
+// holdsOwnRatios reports whether a column has the split ratios of its own table. The ratios
+// themselves are never adjusted.
+func (m *Model) holdsOwnRatios(t *protocol.Table, column int) bool {
+	source, ratios := m.ratiosOf(t)
+	return source != nil && source.Number == t.Number && column == ratios
+}
+
 // inShares returns a copy of a report with adjusted values.
 func (m *Model) inShares(shares *Shares, t *protocol.Table, key string, r *protocol.Report) *protocol.Report {
-	source, ratios := m.ratiosOf(t)
+	source, _ := m.ratiosOf(t)
 	adjusting := *m
 	adjusting.Shares = shares
 	s, out := screened{model: &adjusting, table: t, q: &protocol.Screen{}}, *r
 	out.Values = slices.Clone(r.Values)
 	for column, x := range r.Values {
 		in := t.Indicators[column]
-		if x != x || !in.PerShare && !in.Shares || source == nil || source.Number == t.Number && column == ratios {
+		if x != x || !in.PerShare && !in.Shares || source == nil || m.holdsOwnRatios(t, column) {
 			continue
 		}
 		filed := dayNumber(m.moment(m.filedIn(t, key, r, column).DeclareDate, protocol.At(r.ReportDate)))

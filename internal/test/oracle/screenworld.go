@@ -213,13 +213,14 @@ func (h *history) report(r *protocol.Report, c *calendar) *screen.Report {
 		if declared := h.model.filedIn(h.of, h.key, r, column).DeclareDate; declared.Given {
 			filed = dayNumber(declared.Seconds)
 		}
-		if h.of.Indicators[column].Shares {
+		in := &h.of.Indicators[column]
+		switch {
+		case !in.Shares && !in.PerShare || h.model.holdsOwnRatios(h.of, column):
+			return value(r, column)
+		case in.Shares:
 			return value(r, column) * h.splitsAfter(filed) / h.laterSplitsUpTo(filed)
 		}
-		if h.of.Indicators[column].PerShare {
-			return value(r, column) / h.splitsAfter(filed) * h.laterSplitsUpTo(filed)
-		}
-		return value(r, column)
+		return value(r, column) / h.splitsAfter(filed) * h.laterSplitsUpTo(filed)
 	}
 	return out
 }
