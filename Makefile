@@ -356,6 +356,12 @@ bench-day: ONLY ?= day
 bench-day: bench-programs ## the example's trading day against release 0.7.0 and the peers (ONLY=day-screener tries one)
 	$(COMPARE)
 
+.PHONY: bench-day-floors
+bench-day-floors: AGAINST ?= $(BASE_RELEASE)
+bench-day-floors: ONLY ?= day-floors
+bench-day-floors: bench-programs ## the rows of the trading day that have targets of their own, and dates-library
+	$(COMPARE)
+
 .PHONY: bench-dates
 bench-dates: AGAINST ?= $(BASE_RELEASE)
 bench-dates: ONLY ?= dates,app-past,day-screener,day-cursor

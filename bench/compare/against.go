@@ -24,6 +24,12 @@ func noWorse(of metric) ratio {
 	return ratio{of: of, floor: 1.05, aim: 1}
 }
 
+// alsoAgainst returns a second ratio to baseRelease, for a benchmark that is measured in slices.
+func alsoAgainst(key string, r ratio) ratio {
+	r.key, r.peers = key, []string{subject + otherSuffix}
+	return inSlices(r)
+}
+
 // openOther opens the lab of Options.Against, which closes with l, and returns that build's
 // version.
 func (l *lab) openOther(ctx context.Context) (string, error) {
@@ -80,6 +86,7 @@ func (b *benchmark) planned(l *lab) *benchmark {
 	}
 	for i := range p.ratios {
 		r := &p.ratios[i]
+		r.sliced = r.sliced && p.builds.sliced
 		if r.comparesBuilds() && r.floor != 0 && !r.anyBuild && l.other != nil && l.other.release != baseRelease {
 			r.floor, r.aim = 0, 0
 			r.unjudged = "not judged: the floor is against release " + baseRelease + ", and the other build is " + l.other.release
@@ -125,5 +132,5 @@ func (o otherBuild) open(ctx context.Context, t *trial) (meter, error) {
 	t.other.o, t.other.core, t.other.sampleFile = &options, t.core, t.sampleFile
 	t.ends = append(t.ends, t.other.endTrial)
 	// The builds share the rate of an open loop, the results to agree on, and the size of a slice.
-	return o.side.open(ctx, &trial{lab: t.other, half: t.half, screened: t.screened, slices: t.slices})
+	return o.side.open(ctx, &trial{lab: t.other, name: t.name, half: t.half, screened: t.screened, slices: t.slices})
 }

@@ -37,7 +37,6 @@ type appSpec struct {
 	subjects       int
 	statementsOnly bool // with six indicators, and without prices
 	day            bool // The market is the one that the example's trading day uses.
-	example        bool // That market has the catalog of Options.Example instead of day.yaml.
 }
 
 // appData is what a lab keeps for the application's benchmarks.
@@ -47,7 +46,7 @@ type appData struct {
 	shared    *appNode
 	guarded   *appNode // This node belongs to the running benchmark.
 	day       *dayNode
-	example   *dayNode
+	counted   *dayNode // This node runs under callgrind.
 	publicDay *appNode
 	library   *appNode
 	peers     map[*database]*shell
@@ -76,7 +75,7 @@ func (l *lab) appMarket(spec appSpec) (a *appMarket, err error) {
 	}
 	o := generator.RealisticOptions{Subjects: spec.subjects, Days: appDays, Seed: 1, To: protocol.At(time.Now().Unix() - protocol.SecondsPerDay)}
 	if spec.day {
-		a, err = l.writeDayMarket(o, spec.example)
+		a, err = l.writeDayMarket(o)
 	} else {
 		a, err = writeAppMarket(l.newDir("realistic"), o, spec.statementsOnly)
 	}

@@ -63,6 +63,7 @@ var (
 	p50        = metric{name: "p50", take: func(s *sample) float64 { return s.Millis(50) }}
 	p99        = metric{name: "p99", take: func(s *sample) float64 { return s.Millis(99) }}
 	p999       = metric{name: "p99.9", take: func(s *sample) float64 { return s.Millis(99.9) }}
+	replySize  = metric{name: "bytes of a response", take: func(s *sample) float64 { return s.ReplySize }}
 	size       = metric{name: "size", take: func(s *sample) float64 { return s.size }}
 )
 
@@ -111,7 +112,8 @@ func (s *sample) note(name string, values ...float64) {
 // trial is the state that the sides of a running benchmark share.
 type trial struct {
 	*lab
-	node *node // of the subject
+	name string // This is the name of the benchmark.
+	node *node  // of the subject
 	// replySize is the mean size of the subject's responses, in bytes. Peers send responses of this
 	// size.
 	replySize float64

@@ -3,11 +3,14 @@ package compare
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
 // Names of the figures of the example's trading day.
@@ -34,12 +37,12 @@ func (p pageCounts) makers() []requestMaker {
 		slices.Repeat([]requestMaker{(*appMarket).personalList}, p.watchlists))
 }
 
-// liveLoad measures the CPU time that open pages add to some writes a second.
+// liveLoad measures the CPU time that open pages add to some writes a second. A request of its
+// sample is a second of one page.
 type liveLoad struct {
-	name     string
-	pages    pageCounts
-	writes   int
-	perEvent bool // a request of the sample is an event, and not a second of one page
+	name   string
+	pages  pageCounts
+	writes int
 }
 
 func (l liveLoad) label() string { return l.name }
@@ -76,48 +79,105 @@ func (l liveLoad) describe(s *sample, pages int) {
 	if s.Requests == 0 {
 		s.Requests, s.fault = 1, "the pages had no events"
 	}
-	if !l.perEvent {
-		s.Requests, s.Elapsed, s.ServerCPU = pages, time.Second, time.Duration(cores*float64(time.Second))
+	s.Requests, s.Elapsed, s.ServerCPU = pages, time.Second, time.Duration(cores*float64(time.Second))
+}
+
+// openLiveEvents measures the CPU time that the usual pages add to the usual writes, per event. The
+// pages stay open during the benchmark, and a step is a few writes at their usual intervals.
+func openLiveEvents(ctx context.Context, t *trial) (meter, error) {
+	const writesInStep, bareSteps = 3, 5
+	d, err := t.restartedDay(ctx)
+	if err != nil {
+		return nil, err
 	}
+	rnd := d.newRand()
+	writes := func(ctx context.Context) error {
+		return repeat(ctx, writesInStep, func(ctx context.Context) error {
+			next := time.Now().Add(time.Second / usualWrites)
+			return cmp.Or(d.writeQuotes(ctx, rnd, quotesPerWrite), pause.For(ctx, time.Until(next)))
+		})
+	}
+	bare := make([]time.Duration, t.scaled(bareSteps))
+	for i := range bare {
+		s, err := once(ctx, d.PID(), writes)
+		if err != nil {
+			return nil, err
+		}
+		bare[i] = s.ServerCPU
+	}
+	slices.Sort(bare)
+
+	open, err := d.openPages(ctx, usualPages.scaled(t))
+	if err != nil {
+		return nil, err
+	}
+	t.ends = append(t.ends, func() error { return open.close(ctx) })
+	steps := 0
+	step := func(context.Context) (*sample, error) {
+		before := open.events.Load()
+		s, err := once(open.watching, d.PID(), writes)
+		if err != nil {
+			return nil, cmp.Or(context.Cause(open.watching), err)
+		}
+		s.subtract(bare[len(bare)/2])
+		if s.Requests = int(open.events.Load() - before); s.Requests == 0 {
+			s.Requests, s.fault = 1, "the pages had no events"
+		}
+		steps++
+		return s, open.checkStep(t.slices, steps)
+	}
+	_, err = step(ctx)
+	return t.inSteps(step), err
 }
 
 // openPages are the live pages of some customers. Each has a token and a connection of its own.
 type openPages struct {
+	node    *dayNode
 	pages   []*livePage
 	events  atomic.Int64 // after the first pages, without heartbeats
 	readers sync.WaitGroup
+	// watching ends when a stream fails, with that failure as its cause.
+	watching context.Context
+	stop     context.CancelCauseFunc
 }
 
-// withPages returns the sample of measure, during which some pages are open. It then checks the
-// pages, closes them, and waits until the node has released them.
+// openPages opens pages, and waits until the node is idle. The caller must close them.
+func (d *dayNode) openPages(ctx context.Context, counts pageCounts) (*openPages, error) {
+	open := &openPages{node: d}
+	open.watching, open.stop = context.WithCancelCause(ctx)
+	if err := open.connect(counts); err != nil {
+		err = cmp.Or(context.Cause(open.watching), err)
+		return nil, errors.Join(err, open.close(ctx))
+	}
+	return open, nil
+}
+
+// close closes the pages, and waits until the node has released them.
+func (o *openPages) close(ctx context.Context) error {
+	o.stop(nil)
+	o.readers.Wait()
+	return caller(o.node.awaitUnwatched).then(o.node.settle)(ctx)
+}
+
+// withPages returns the sample of measure, during which some pages are open. It then checks them.
 func (d *dayNode) withPages(ctx context.Context, counts pageCounts, measure func(context.Context, *openPages) (*sample, error)) (*sample, error) {
-	open := new(openPages)
-	defer open.readers.Wait()
-	watching, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	var s *sample
-	err := open.connect(watching, d, counts, stop)
-	if err == nil {
-		s, err = measure(watching, open)
-	}
-	if err == nil {
-		err = open.check(watching, d)
-	}
-	if err := cmp.Or(context.Cause(watching), err); err != nil {
+	open, err := d.openPages(ctx, counts)
+	if err != nil {
 		return nil, err
 	}
-	stop(nil)
-	if err := d.awaitUnwatched(ctx); err != nil {
-		return nil, err
+	s, err := measure(open.watching, open)
+	if err == nil {
+		_, err = open.check()
 	}
-	return s, d.settle(ctx)
+	err = cmp.Or(context.Cause(open.watching), err)
+	return s, errors.Join(err, open.close(ctx))
 }
 
 // checkedPages is about how many pages of a round are decoded and checked.
 const checkedPages = 12
 
-// connect opens the pages, and waits until the node is idle. A stream that ends calls fail.
-func (o *openPages) connect(ctx context.Context, d *dayNode, counts pageCounts, fail func(error)) error {
+func (o *openPages) connect(counts pageCounts) error {
+	ctx, d := o.watching, o.node
 	rnd, makers := d.newRand(), counts.makers()
 	customers := rnd.Perm(len(d.tokens))
 	for i, next := range makers {
@@ -127,26 +187,41 @@ func (o *openPages) connect(ctx context.Context, d *dayNode, counts pageCounts, 
 			return err
 		}
 		o.pages = append(o.pages, p)
-		o.readers.Go(func() { fail(fmt.Errorf("a watch ended: %w", p.read(body, &o.events))) })
+		o.readers.Go(func() { o.stop(fmt.Errorf("a watch ended: %w", p.read(body, &o.events))) })
 	}
 	return d.settle(ctx)
 }
 
-// check waits until each decoded page equals the response to its request.
-func (o *openPages) check(ctx context.Context, d *dayNode) error {
+// checkStep checks the pages after some steps of a benchmark, and compares them with those of the
+// other build, if there is one. The check fills caches, so most steps must not follow one.
+func (o *openPages) checkStep(builds *slicing, step int) error {
+	const every = 10
+	if step%every != 1 {
+		return nil
+	}
+	pages, err := o.check()
+	if err != nil || builds == nil {
+		return err
+	}
+	return builds.agree(step, pages)
+}
+
+// check waits until each decoded page equals the response to its request, and returns these pages.
+func (o *openPages) check() (pages []string, err error) {
 	for _, p := range o.pages {
 		if !p.decoded {
 			continue
 		}
-		web := d.web
+		web := o.node.web
 		web.token = p.token
-		want, err := requestPage(ctx, web, p.request)
+		want, err := requestPage(o.watching, web, p.request)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if err := awaitState(ctx, "a live page equals its screen", func() (bool, error) { return p.equals(want), nil }); err != nil {
-			return fmt.Errorf("%w: %w: %s", errMismatch, err, p.request)
+		if err := awaitState(o.watching, "a live page equals its screen", func() (bool, error) { return p.equals(want), nil }); err != nil {
+			return nil, fmt.Errorf("%w: %w: %s", errMismatch, err, p.request)
 		}
+		pages = append(pages, fmt.Sprint(want))
 	}
-	return nil
+	return pages, nil
 }

@@ -8,32 +8,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/bench"
 )
 
-// busyMix sends the mix of requests back to back on eight connections, beside some writes a second.
-type busyMix struct{ writes int }
-
-func (busyMix) label() string { return subject }
-
-func (b busyMix) open(ctx context.Context, t *trial) (meter, error) {
-	d, err := t.dayNode(ctx)
-	if err != nil {
-		return nil, err
-	}
-	cost, err := d.writeCost(ctx, t, b.writes)
-	if err != nil {
-		return nil, err
-	}
-	mix, err := t.callersMeter(ctx, screeners, 2*t.o.Time, []int{d.PID()}, func() caller {
-		return d.customers(newRand(), (*appMarket).mixedRequest)
-	})
-	return func(ctx context.Context) (*sample, error) {
-		s, err := d.besideWrites(ctx, b.writes, mix)
-		if err == nil {
-			s.subtractWrites(cost)
-		}
-		return s, err
-	}, err
-}
-
 // pacedMix sends the mix at 200 requests a second, beside the usual writes and some open pages.
 type pacedMix struct {
 	name  string
@@ -81,7 +55,7 @@ func (d *dayNode) sendAtFixedRate(ctx context.Context, length time.Duration) (*s
 // something alone, each round adds the same requests, writes and pages for both builds.
 func openDayMemory(ctx context.Context, t *trial) (meter, error) {
 	const writes, requestsPerWrite = 20, 40
-	d, err := t.dayNode(ctx)
+	d, err := t.restartedDay(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -3,11 +3,13 @@ package compare
 import (
 	"bytes"
 	"context"
-	_ "embed" // the catalog
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
+	"regexp"
+	"slices"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -16,23 +18,41 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-//go:embed day.yaml
-var dayCatalog []byte
-
 // dayQuarters is the number of statements of a stock in the market of the trading day.
 const dayQuarters = 24
 
 // daySettings let a delayed request count as latency instead of being rejected.
 var daySettings = []string{"limits.max_queue_age=0", "disk.scrub_every=0", "server.admin_port=0"}
 
+// marketNames translates the names in the example's catalog into those of the generated market and
+// of dayrequests.go.
+var marketNames = map[string]string{
+	"daily_bar": "px", "financial_statement": "finance", "fx_rate": "fx", "stock_split.ratio": "px.split",
+	"net_income": "profit", "pe": "p_e",
+	"XNYS": "New York", "XETR": "Frankfurt", "XSHG": "Shanghai",
+}
+
+// readExampleCatalog returns the catalog of examples/screener, for the generated market.
+func readExampleCatalog(path string) ([]byte, error) {
+	catalog, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	for inExample, inMarket := range marketNames {
+		word := regexp.MustCompile(`\b` + regexp.QuoteMeta(inExample) + `\b`)
+		catalog = word.ReplaceAllLiteral(catalog, []byte(inMarket))
+	}
+	return catalog, nil
+}
+
+func (l *lab) daySpec() appSpec { return appSpec{subjects: l.o.Subjects, day: true} }
+
 // writeDayMarket writes the market of examples/screener, whose screens select stocks by their
 // status. A stock gets quotes if it is listed and has traded in the last ten days.
-func (l *lab) writeDayMarket(o generator.RealisticOptions, isExample bool) (_ *appMarket, err error) {
-	catalog := dayCatalog
-	if isExample {
-		if catalog, err = readExampleCatalog(l.o.Example); err != nil {
-			return nil, fmt.Errorf("-example: %w", err)
-		}
+func (l *lab) writeDayMarket(o generator.RealisticOptions) (*appMarket, error) {
+	catalog, err := readExampleCatalog(l.o.Example)
+	if err != nil {
+		return nil, fmt.Errorf("-example: %w", err)
 	}
 	a := &appMarket{dir: l.newDir("realistic"), subjectFiles: []string{"companies.csv", "status.csv"}, tables: []string{"finance", "fx", "px"}}
 	o.Quarters = dayQuarters
@@ -59,9 +79,10 @@ func (l *lab) writeDayMarket(o generator.RealisticOptions, isExample bool) (_ *a
 // dayNode is the node of the trading day, which requires tokens.
 type dayNode struct {
 	*appNode
-	tokens     []string          // The customers authenticate with these tokens.
-	seeds      *rand.Rand        // gives both builds the same pages and writes
-	writeCosts map[int]writeCost // by the writes per second
+	tokens       []string          // The customers authenticate with these tokens.
+	authSettings []string          // These let a gateway accept the same tokens.
+	seeds        *rand.Rand        // gives both builds the same pages and writes
+	writeCosts   map[int]writeCost // by the writes per second
 }
 
 // dayNode returns the node of the trading day, which is started and warmed up on first use.
@@ -70,22 +91,45 @@ func (l *lab) dayNode(ctx context.Context) (_ *dayNode, err error) {
 		l.renewClient(d.appNode)
 		return d, nil
 	}
-	l.app.day, err = l.startDay(ctx, appSpec{subjects: l.o.Subjects, day: true}, daySettings)
+	l.app.day, err = l.startWarmDay(ctx, daySettings)
 	return l.app.day, err
 }
 
-// startDay starts and warms up a node with customers, which runs until the end of the run.
-func (l *lab) startDay(ctx context.Context, spec appSpec, set []string) (*dayNode, error) {
+// restartedDay returns the node of the trading day, with quotes and generators that depend only on
+// the running benchmark. Earlier benchmarks may have given each build other writes.
+func (t *trial) restartedDay(ctx context.Context) (*dayNode, error) {
+	d, err := t.dayNode(ctx)
+	if err != nil {
+		return nil, err
+	}
+	d.seeds = seededRand(int64(crc32.ChecksumIEEE([]byte(t.name))))
+	if err := d.writeQuotes(ctx, d.newRand(), allStocks); err != nil {
+		return nil, err
+	}
+	return d, d.settle(ctx)
+}
+
+// startWarmDay starts and warms up a node with customers, which runs until the end of the run.
+func (l *lab) startWarmDay(ctx context.Context, set []string) (*dayNode, error) {
+	d, err := l.startDay(ctx, &l.closers, set)
+	if err != nil {
+		return nil, err
+	}
+	return d, d.warm(ctx, l.o.Scale)
+}
+
+// startDay starts a node with customers. The other arguments are those of startNode.
+func (l *lab) startDay(ctx context.Context, ends *[]func() error, set []string) (*dayNode, error) {
 	token, secret, settings, err := l.newCredentials()
 	if err != nil {
 		return nil, err
 	}
-	n, err := l.startApp(ctx, &l.closers, spec, token, append(settings, set...)...)
+	n, err := l.startApp(ctx, ends, l.daySpec(), token, slices.Concat(settings, set)...)
 	if err != nil {
 		return nil, err
 	}
 	l.logf("profiles of %s: http://%s/debug/pprof/", l.o.Program, n.Addrs["admin"])
-	d := &dayNode{appNode: n, seeds: seededRand(1), writeCosts: map[int]writeCost{0: {}}}
+	d := &dayNode{appNode: n, authSettings: settings, seeds: seededRand(1), writeCosts: map[int]writeCost{0: {}}}
 	for i := range endUsers {
 		claims := jwt.MapClaims{"sub": fmt.Sprint("u", i), "aud": "kamaitachi", "exp": jwt.NewNumericDate(time.Now().Add(2 * time.Hour)),
 			"screens": []string{"screener", "movers", "stock"}, "history": []string{"chart"}}
@@ -94,9 +138,6 @@ func (l *lab) startDay(ctx context.Context, spec appSpec, set []string) (*dayNod
 			return nil, err
 		}
 		d.tokens = append(d.tokens, signed)
-	}
-	if err := d.warm(ctx, l.o.Scale); err != nil {
-		return nil, err
 	}
 	return d, nil
 }
@@ -108,7 +149,7 @@ func (l *lab) publicDayNode(ctx context.Context) (_ *appNode, err error) {
 		l.renewClient(n)
 		return n, nil
 	}
-	l.app.publicDay, err = l.startApp(ctx, &l.closers, appSpec{subjects: l.o.Subjects, day: true}, "", daySettings...)
+	l.app.publicDay, err = l.startApp(ctx, &l.closers, l.daySpec(), "", daySettings...)
 	return l.app.publicDay, err
 }
 
@@ -119,7 +160,7 @@ func (d *dayNode) warm(ctx context.Context, scale float64) error {
 	rnd := d.newRand()
 	scaled := func(n int) int { return max(1, int(float64(n)*scale)) }
 	for range ticks {
-		if err := d.writeQuotes(ctx, rnd, len(d.data.live)); err != nil {
+		if err := d.writeQuotes(ctx, rnd, allStocks); err != nil {
 			return err
 		}
 		if err := repeat(ctx, scaled(requestsPerTick), d.customers(rnd, (*appMarket).mixedRequest)); err != nil {

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	_ "embed" // the screener
-	"encoding/csv"
+	"encoding/json"
+	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
+	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -16,34 +18,33 @@ import (
 //go:embed day.py
 var dayScreener string
 
-// servedPolars is polars with the other work of a request: it checks a token, parses the body, and
-// returns JSON compressed with gzip. It still has no socket.
-var servedPolars = &database{name: polarsDatabase.name + " with a token, JSON and gzip", class: "ServedPolars", start: polarsDatabase.start}
+// These peers also do the other work of a request: they check a token, parse the body, and return
+// JSON compressed with gzip. They still have no socket.
+var (
+	servedPolars = served(polarsDatabase)
+	servedNumPy  = served(numpyDatabase)
+)
 
-func openDayScreener(ctx context.Context, t *trial) (meter, error) {
-	return openDayRequests(ctx, t, (*appMarket).screener)
+func served(library *database) *database {
+	return &database{name: library.name + " with a token, JSON and gzip", class: "Served" + library.class, start: library.start}
 }
 
+// openDayCursors measures first pages with cursors. These differ between nodes, so only the rows of
+// the responses are compared.
 func openDayCursors(ctx context.Context, t *trial) (meter, error) {
-	return openDayRequests(ctx, t, func(a *appMarket, rnd *rand.Rand) dayRequest {
-		return dayRequest{screenRoute, withFields(a.screener(rnd).body, `"cursor":true`)}
-	})
-}
-
-// openDayRequests measures a request for the screener's first page.
-func openDayRequests(ctx context.Context, t *trial, next requestMaker) (meter, error) {
-	d, err := t.dayNode(ctx)
+	d, err := t.restartedDay(ctx)
 	if err != nil {
 		return nil, err
 	}
+	next := (*appMarket).screenerWithCursor
 	if err := d.checkScreener(ctx, t, next); err != nil {
 		return nil, err
 	}
 	return t.callersMeter(ctx, screeners, t.o.Time, []int{d.PID()}, func() caller { return d.customers(newRand(), next) })
 }
 
-// checkScreener compares some pages with those of the other build, and records them for the peers
-// by their seeds. It skips a page with a stock that has no market value, since the peers put such
+// checkScreener compares some pages with those of an earlier side, or records them by their seeds.
+// It skips a page with a stock that has no market value, since the peers put such
 // stocks in any order.
 func (d *dayNode) checkScreener(ctx context.Context, t *trial, next requestMaker) error {
 	const seeds = 20
@@ -78,11 +79,14 @@ func (d dayLibrary) open(ctx context.Context, t *trial) (meter, error) {
 		return nil, err
 	}
 	t.ends = append(t.ends, s.stop)
-	file := t.newDir("screener") + ".csv"
+	file := t.newDir("screener") + ".json"
 	if err := t.app.day.exportScreener(ctx, file); err != nil {
 		return nil, err
 	}
 	if _, err := s.ask(fmt.Sprintf("exec(%+q); peer = %s(%+q, %s)", dayScreener, d.class, file, jsonList(screenerColumns))); err != nil {
+		return nil, err
+	}
+	if err := t.app.day.checkScreener(ctx, t, (*appMarket).screener); err != nil {
 		return nil, err
 	}
 	call := func(filters string) string { return `@["screener",` + filters + "]" }
@@ -90,13 +94,48 @@ func (d dayLibrary) open(ctx context.Context, t *trial) (meter, error) {
 		if err := s.expect(call(someFilters(seededRand(seed))), want); err != nil {
 			return nil, err
 		}
+		if d.database == servedNumPy {
+			if err := t.app.day.checkResponse(ctx, s, screenerWith(someFilters(seededRand(seed)))); err != nil {
+				return nil, err
+			}
+		}
 	}
+	// Random filters may match no stock, here as on the node, so an empty page is no error.
 	rnd := newRand()
-	return t.libraryMeter(ctx, s, func() string { return call(someFilters(rnd)) })
+	calls := func(context.Context) error {
+		_, err := s.ask(manyCalls(func() string { return call(someFilters(rnd)) }))
+		return err
+	}
+	m, err := t.callersMeter(ctx, 1, t.o.Time/2, []int{s.pid}, func() caller { return calls })
+	return countedAs(callsAtOnce, m), err
 }
 
-// exportScreener writes the columns that the screener shows or filters by, for all its stocks in
-// the order of their keys.
+// checkResponse compares the total and rows in a peer's latest response with those of the node.
+func (d *dayNode) checkResponse(ctx context.Context, peer *shell, r dayRequest) error {
+	var ours bytes.Buffer
+	if err := d.web.copy(ctx, &ours, r.route, r.body); err != nil {
+		return err
+	}
+	lines, err := peer.ask("gzip.decompress(peer.response).decode()")
+	if err != nil {
+		return err
+	}
+	theirs := strings.Join(lines, "")
+	var got, want struct {
+		Total int
+		Data  []any
+	}
+	if err := errors.Join(json.Unmarshal([]byte(theirs), &got), json.Unmarshal(ours.Bytes(), &want)); err != nil {
+		return err
+	}
+	if !reflect.DeepEqual(got, want) {
+		return fmt.Errorf("%w: the peer responds with %.500s, and the node with %.500s", errMismatch, theirs, &ours)
+	}
+	return nil
+}
+
+// exportScreener writes the rows of all stocks of the screener as a JSON list. They have the columns
+// that the screener shows or filters by.
 func (d *dayNode) exportScreener(ctx context.Context, file string) error {
 	columns := slices.Clone(screenerColumns)
 	for _, f := range dayFilters {
@@ -104,19 +143,15 @@ func (d *dayNode) exportScreener(ctx context.Context, file string) error {
 			columns = append(columns, f.column)
 		}
 	}
-	var rows [][]string
+	var rows []string
 	for offset := 0; len(rows) == offset; offset += protocol.MaxLimit {
 		request := fmt.Sprintf(`{"saved":"screener","select":%s,"offset":%d,"limit":%d}`, jsonList(columns), offset, protocol.MaxLimit)
-		cells, err := d.web.screenCells(ctx, request, columns)
-		if err != nil {
+		page, err := d.web.rows(ctx, screenRoute, request)
+		if err != nil && !errors.Is(err, errNoRows) {
 			return err
 		}
-		rows = slices.AppendSeq(rows, slices.Chunk(cells, 1+len(columns)))
+		rows = append(rows, page...)
 	}
-	slices.SortFunc(rows, slices.Compare)
-	var text bytes.Buffer
-	if err := csv.NewWriter(&text).WriteAll(slices.Insert(rows, 0, append([]string{"subject"}, columns...))); err != nil {
-		return err
-	}
-	return os.WriteFile(file, text.Bytes(), 0o600)
+	slices.Sort(rows) // A row begins with its key. A peer must not get the stocks in the page's order.
+	return os.WriteFile(file, []byte("["+strings.Join(rows, ",")+"]"), 0o600)
 }

@@ -22,16 +22,24 @@ var (
 	listColumns     = slices.Concat(quoteColumns, []string{"market_cap_usd", "p_e"})
 )
 
-// dayFilters are the filters of the screener, with the range in which customers choose each bound.
-var dayFilters = []struct {
+// dayFilter is a filter of the screener, with the range in which customers choose its bound.
+type dayFilter struct {
 	column, bound string
 	low, high     float64
-}{
+}
+
+func (d dayFilter) random(rnd *rand.Rand) string {
+	return fmt.Sprintf(`{"column":%q,%q:%v}`, d.column, d.bound, d.low+(d.high-d.low)*rnd.Float64())
+}
+
+var peFilter = dayFilter{"p_e", "max", 10, 40}
+
+var dayFilters = []dayFilter{
 	{"dividend_yield", "min", 0, 0.01},
 	{"from_high_52w", "min", -0.6, -0.2},
 	{"market_cap_usd", "min", 1e8, 1e9},
 	{"net_margin", "min", 0, 0.05},
-	{"p_e", "max", 10, 40},
+	peFilter,
 	{"pb", "max", 2, 9},
 	{"return_1y", "min", -0.3, 0},
 	{"revenue_growth", "min", -0.1, 0.03},
@@ -42,15 +50,26 @@ var dayFilters = []struct {
 func someFilters(rnd *rand.Rand) string {
 	var filters []string
 	for _, i := range rnd.Perm(len(dayFilters))[:1+rnd.IntN(3)] {
-		f := dayFilters[i]
-		filters = append(filters, fmt.Sprintf(`{"column":%q,%q:%v}`, f.column, f.bound, f.low+(f.high-f.low)*rnd.Float64()))
+		filters = append(filters, dayFilters[i].random(rnd))
 	}
 	return "[" + strings.Join(filters, ",") + "]"
 }
 
-func (*appMarket) screener(rnd *rand.Rand) dayRequest {
+func (*appMarket) screener(rnd *rand.Rand) dayRequest { return screenerWith(someFilters(rnd)) }
+
+func (*appMarket) screenerByPE(rnd *rand.Rand) dayRequest {
+	return screenerWith("[" + peFilter.random(rnd) + "]")
+}
+
+func (*appMarket) unfilteredScreener(*rand.Rand) dayRequest { return screenerWith("[]") }
+
+func (a *appMarket) screenerWithCursor(rnd *rand.Rand) dayRequest {
+	return dayRequest{screenRoute, withFields(a.screener(rnd).body, `"cursor":true`)}
+}
+
+func screenerWith(filters string) dayRequest {
 	const format = `{"saved":"screener","filters":%s,"select":%s,"sort":[{"of":"market_cap_usd","order":"desc"}],"limit":25}`
-	return dayRequest{screenRoute, fmt.Sprintf(format, someFilters(rnd), jsonList(screenerColumns))}
+	return dayRequest{screenRoute, fmt.Sprintf(format, filters, jsonList(screenerColumns))}
 }
 
 // movers requests the gainers or the losers. Half of the customers choose an exchange.
@@ -86,6 +105,11 @@ func (a *appMarket) mixedRequest(rnd *rand.Rand) dayRequest {
 		return a.personalList(rnd)
 	}
 	return a.historyChart(rnd)
+}
+
+// quoteWrites returns the maker of writes for some random stocks.
+func quoteWrites(stocks int) requestMaker {
+	return func(a *appMarket, rnd *rand.Rand) dayRequest { return dayRequest{rowsRoute, a.quotes(rnd, stocks)} }
 }
 
 // quotes returns the body of a write that moves the last closes of some stocks by up to 2 %.

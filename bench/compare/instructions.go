@@ -3,8 +3,6 @@ package compare
 import (
 	"context"
 	"errors"
-	"os"
-	"regexp"
 	"slices"
 	"time"
 
@@ -93,7 +91,7 @@ func countedScenario(name, what, cached string, scenario bench.Scenario) *benchm
 
 func countedPage(name, what string, count int, next requestMaker) *benchmark {
 	return counted(name, what, "columns, and the responses to repeated requests", func(ctx context.Context, t *trial) (meter, error) {
-		d, err := t.exampleNode(ctx)
+		d, err := t.countedDayNode(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +107,7 @@ func countedPage(name, what string, count int, next requestMaker) *benchmark {
 }
 
 func openCountedTicks(ctx context.Context, t *trial) (meter, error) {
-	d, err := t.exampleNode(ctx)
+	d, err := t.countedDayNode(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -120,22 +118,21 @@ func openCountedTicks(ctx context.Context, t *trial) (meter, error) {
 	return t.instructionsMeter(ctx, d.node, ticks, func(ctx context.Context) error { return repeat(ctx, ticks, tick) })
 }
 
-// exampleNode returns a node of the trading day that has the example's own catalog, and runs under
-// callgrind. It is started on first use.
-func (l *lab) exampleNode(ctx context.Context) (*dayNode, error) {
-	if d := l.app.example; d != nil {
+// countedDayNode returns a node of the trading day that runs under callgrind. It is started on
+// first use.
+func (l *lab) countedDayNode(ctx context.Context) (*dayNode, error) {
+	if d := l.app.counted; d != nil {
 		l.renewClient(d.appNode)
 		return d, nil
 	}
-	spec := appSpec{subjects: l.o.Subjects, day: true, example: true}
-	if err := l.compactApp(ctx, spec); err != nil {
+	if err := l.compactApp(ctx, l.daySpec()); err != nil {
 		return nil, err
 	}
 	err := l.underCallgrind(ctx, func() (err error) {
-		l.app.example, err = l.startDay(ctx, spec, countedSettings)
+		l.app.counted, err = l.startWarmDay(ctx, countedSettings)
 		return err
 	})
-	return l.app.example, err
+	return l.app.counted, err
 }
 
 // compactApp imports a market, and lets a node do the compactions that follow an import. Under
@@ -157,25 +154,4 @@ func (l *lab) compactApp(ctx context.Context, spec appSpec) (err error) {
 		return err
 	}
 	return n.awaitIdleFor(ctx, idle)
-}
-
-// marketNames translates the names in the example's catalog into those of the generated market and
-// of dayrequests.go.
-var marketNames = map[string]string{
-	"daily_bar": "px", "financial_statement": "finance", "fx_rate": "fx", "stock_split.ratio": "px.split",
-	"net_income": "profit", "pe": "p_e",
-	"XNYS": "New York", "XETR": "Frankfurt", "XSHG": "Shanghai",
-}
-
-// readExampleCatalog returns the catalog of examples/screener, for the generated market.
-func readExampleCatalog(path string) ([]byte, error) {
-	catalog, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	for inExample, inMarket := range marketNames {
-		word := regexp.MustCompile(`\b` + regexp.QuoteMeta(inExample) + `\b`)
-		catalog = word.ReplaceAllLiteral(catalog, []byte(inMarket))
-	}
-	return catalog, nil
 }

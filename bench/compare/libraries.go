@@ -34,14 +34,17 @@ const callsAtOnce = 50
 
 // libraryMeter measures the calls that next returns, in the form that peer.py describes.
 func (t *trial) libraryMeter(ctx context.Context, s *shell, next func() string) (meter, error) {
-	m, err := t.statementMeter(ctx, s, func() string {
-		calls := make([]string, callsAtOnce)
-		for i := range calls {
-			calls[i] = next()
-		}
-		return strings.Join(calls, "")
-	})
+	m, err := t.statementMeter(ctx, s, func() string { return manyCalls(next) })
 	return countedAs(callsAtOnce, m), err
+}
+
+// manyCalls returns a statement with callsAtOnce calls.
+func manyCalls(next func() string) string {
+	var calls strings.Builder
+	for range callsAtOnce {
+		calls.WriteString(next())
+	}
+	return calls.String()
 }
 
 // countedAs returns a meter that counts each request of m as several, which have no latency.

@@ -12,7 +12,7 @@ import (
 // Options select the benchmarks and their duration. With only Program set, a run measures the
 // standard suite.
 type Options struct {
-	Only      []string      // names of benchmarks, or a group: trading, research, past, application, day, dates, library, instructions; in any case
+	Only      []string      // names of benchmarks, or a group: trading, research, past, application, day, day-floors, dates, library, instructions; in any case
 	Quick     bool          // only the four scenarios and HTTP, with shorter rounds
 	Floors    bool          // only the benchmarks that have a floor against Against, without peers
 	LargeRows bool          // the large suite instead of the standard one

@@ -24,7 +24,7 @@ const (
 // datesSuite reads the market of the trading day at past dates. No time repeats.
 var datesSuite = []*benchmark{
 	freshValues.benchmark("dates-fresh", "P/E and market value at a new date, with fresh"),
-	libraryValues.benchmark("dates-library", "the example's P/E, which reads last(close, 5d), at a new date"),
+	datesLibrary,
 	topicRanking.benchmark("dates-ranking", "a ranking of a topic by P/E at a new date"),
 	pastScreener.benchmark("dates-screener", "the example's screener at a new date, with its windows"),
 	formulaChart.benchmark("dates-chart", "a chart of the example's P/E for a year"),
@@ -48,6 +48,13 @@ var datesSuite = []*benchmark{
 		ratios: []ratio{{key: "before", of: serverCPU, peers: []string{noNewDayLabel}, floor: 1.5, aim: 1}},
 		builds: cpuInSlices,
 	},
+}
+
+var datesLibrary = &benchmark{
+	name: "dates-library", what: "the example's P/E and market value at a new date",
+	cached: timeIndexCached,
+	sides:  []side{sideFunc{subject, libraryValues.open}},
+	builds: cpuAtMost(0.7, 0.4),
 }
 
 // pastLoad is a kind of request that an admin sends with a new past time each time.
@@ -126,7 +133,7 @@ func (p pastLoad) check(ctx context.Context, t *trial, n *appNode) error {
 // open begins each round with a write of quotes. The write is not timed, so the round pays only for
 // what it has invalidated.
 func (p pastLoad) open(ctx context.Context, t *trial) (meter, error) {
-	d, err := t.dayNode(ctx)
+	d, err := t.restartedDay(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +175,7 @@ func openDatesMemory(ctx context.Context, t *trial) (meter, error) {
 // prepare, and then measures a fixed number of calls.
 func afterPreparing(label string, calls int, prepare func(context.Context, *trial, *appNode) error, load func(*appNode) caller) side {
 	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
-		n, err := t.startApp(ctx, &t.ends, appSpec{subjects: t.o.Subjects, day: true}, "", daySettings...)
+		n, err := t.startApp(ctx, &t.ends, t.daySpec(), "", daySettings...)
 		if err != nil {
 			return nil, err
 		}

@@ -12,9 +12,12 @@ var (
 // floorProcesses is ours.processes where readFloor applies.
 const floorProcesses = 3
 
+// rankingCPU is the ratio of scenario 3 to baseRelease.
+var rankingCPU = cpuAtMost(1.03, 0.75)
+
 var rankingBenchmarks = []*benchmark{
 	{
-		name: "ranking", what: "50 subjects (scenario 3)", builds: cpuInSlices, parts: loadParts, quick: true,
+		name: "ranking", what: "50 subjects (scenario 3)", builds: rankingCPU, parts: loadParts, quick: true,
 		cached: ranksAndResponse,
 		sides:  append(withGets(ours{shape: rankings, processes: floorProcesses}), echo{rankings}),
 		ratios: []ratio{
@@ -52,7 +55,7 @@ var rankingBenchmarks = []*benchmark{
 		},
 	},
 	{
-		name: "ranking-http", what: "scenario 3 as JSON, 50 connections", builds: cpuInSlices, parts: loadParts, quick: true,
+		name: "ranking-http", what: "scenario 3 as JSON, 50 connections", builds: rankingCPU, parts: loadParts, quick: true,
 		cached: ranksAndResponse,
 		sides:  []side{ours{shape: httpRankings, scheme: "http", processes: floorProcesses}, nullHTTP{httpRankings}},
 		ratios: []ratio{{key: "constant", of: serverCPU, peers: []string{nullHTTPLabel}, aim: 1.1}},

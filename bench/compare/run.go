@@ -95,9 +95,9 @@ func (l *lab) measure(ctx context.Context, b *benchmark, rounds int, each time.D
 		defer func() { err = errors.Join(err, unpin()) }()
 	}
 	defer func() { err = errors.Join(err, l.endTrial()) }()
-	t := &trial{lab: l, half: new(halfLoad), screened: map[int64][]string{}}
+	t := &trial{lab: l, name: b.name, half: new(halfLoad), screened: map[int64][]string{}}
 	if b.builds.sliced {
-		t.slices = &slicing{round: each}
+		t.slices = &slicing{round: each, responses: map[int][]string{}}
 	}
 	entrants := make([]*entrant, len(b.sides))
 	for i, s := range b.sides {

@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -30,6 +31,11 @@ const (
 // cpuInSlices is noWorse for the server's CPU time, for a benchmark whose meters obey trial.slices.
 var cpuInSlices = inSlices(noWorse(serverCPU))
 
+// cpuAtMost is cpuInSlices with other targets.
+func cpuAtMost(floor, aim float64) ratio {
+	return inSlices(ratio{of: serverCPU, floor: floor, aim: aim})
+}
+
 // inSlices returns a ratio to another build that is measured in paired slices. These repeat well
 // enough that the floor needs no tolerance.
 func inSlices(r ratio) ratio {
@@ -46,6 +52,30 @@ type slicing struct {
 	warmup   int           // This is the number of requests in the warm-up.
 	requests int           // This is the number of requests in a slice.
 	inRound  int           // This many slices have about as many requests as a round.
+	// responses has the steps that only one build has taken so far, by their numbers.
+	responses map[int][]string
+}
+
+// agree checks that both builds give the same responses in a step, byte for byte.
+func (s *slicing) agree(step int, responses []string) error {
+	others, ok := s.responses[step]
+	if !ok {
+		s.responses[step] = responses
+		return nil
+	}
+	delete(s.responses, step)
+	for i, response := range responses {
+		if other := others[i]; response != other {
+			const shownBefore = 60 // This many equal bytes are shown before the difference.
+			same := 0
+			for same < min(len(response), len(other)) && response[same] == other[same] {
+				same++
+			}
+			from := max(0, same-shownBefore)
+			return fmt.Errorf("%w: one build responds with %#.200q, and the other with %#.200q", errMismatch, response[from:], other[from:])
+		}
+	}
+	return nil
 }
 
 // calibrate sets the numbers by the outcome of a warm-up, unless an earlier one has set them. A

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"sync/atomic"
@@ -117,5 +118,18 @@ func TestMoreInstructionsFailAgainstAnyBuild(t *testing.T) {
 		if got := againstOther(t, b, "0.1.0").Lines[0]; got.Verdict != want {
 			t.Errorf("%d instructions against 100: got %q, want %q", count, got.Verdict, want)
 		}
+	}
+}
+
+func TestBuildsMustGiveTheSameResponsesInAStep(t *testing.T) {
+	s := slicing{responses: map[int][]string{}}
+	step := func(number int, response string) error {
+		return s.agree(number, []string{"{}", withoutIndex(response)})
+	}
+	if err := errors.Join(step(1, `{"applied_index":9,"x":1}`), step(2, `{"x":1}`), step(1, `{"applied_index":10,"x":1}`)); err != nil {
+		t.Errorf("responses that differ only in their index: %v", err)
+	}
+	if err := step(2, `{"x":1.0}`); !errors.Is(err, errMismatch) {
+		t.Errorf("different responses: got %v", err)
 	}
 }

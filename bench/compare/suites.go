@@ -90,6 +90,9 @@ func resolve(only, known []string) (wanted []string, err error) {
 			wanted = append(wanted, names(applicationSuite)...)
 		case name == dayGroup:
 			wanted = append(wanted, names(daySuite)...)
+		case name == dayFloorsGroup:
+			wanted = append(wanted, names(dayFloors)...)
+			wanted = append(wanted, datesLibrary.name)
 		case name == datesGroup:
 			wanted = append(wanted, names(datesSuite)...)
 		case name == libraryGroup:

@@ -55,7 +55,7 @@ func TestFloorsCompareTheCPUOfTwoBuilds(t *testing.T) {
 		}
 		got[b.name] = p.ratios[0].floor
 	}
-	want := map[string]float64{"ranking": 1.05, "period": 1.05, "recent": 1.05, "as-of": 1.05, "ranking-http": 1.05, "ranking-wide": 1.05,
+	want := map[string]float64{"ranking": 1.03, "period": 1.05, "recent": 1.05, "as-of": 1.05, "ranking-http": 1.03, "ranking-wide": 1.05,
 		"screen-newest": 1.05, "screen-past": 1.05, "screen-periods": 1.05, "screen-groups": 1.05, "writes": 1.05, "import-offline": 1.05,
 		"import-cluster": 1.05, "screen-past-new": 1.05}
 	if !maps.Equal(got, want) {
@@ -90,19 +90,35 @@ func TestFloorsAreJudgedOnlyAgainstTheirRelease(t *testing.T) {
 	if got := floorsAgainst(t, "0.1.0", only...); !maps.Equal(got, want) {
 		t.Errorf("against another release: got %v, want %v", got, want)
 	}
-	maps.Copy(want, map[string]float64{"recent/against": 1.05, "trading-tick/against": 1.05, "start/against": 1.05, "day-live/against": 1.05,
+	maps.Copy(want, map[string]float64{"recent/against": 1.05, "trading-tick/against": 1.05, "start/against": 1.05, "day-live/against": 0.9,
 		"day-live/events": 0.95, "library-pe/against": 1.05})
 	if got := floorsAgainst(t, baseRelease, only...); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
-func TestFloorsOfPastDatesAndTheScreener(t *testing.T) {
+func TestFloorsOfPastDates(t *testing.T) {
 	want := map[string]float64{"app-past/polars": 1, "dates-quote/before": 1.5, "dates-new-day/before": 1.5}
-	for _, name := range append(names(datesSuite), "app-past", "day-screener", "day-cursor") {
+	for _, name := range append(names(datesSuite), "app-past", "day-cursor") {
 		want[name+"/against"] = 1.05
 	}
-	if got := floorsAgainst(t, baseRelease, datesGroup, "app-past", "day-screener", "day-cursor"); !maps.Equal(got, want) {
+	want["dates-library/against"] = 0.7
+	if got := floorsAgainst(t, baseRelease, datesGroup, "app-past", "day-cursor"); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestFloorsOfTheTradingDay(t *testing.T) {
+	want := map[string]float64{"day-ranking/against": 1.03, "day-ranking-http/against": 1.03, "day-screener/served-numpy": 0.5,
+		"day-write-100/against": 1.1, "day-write-5000/against": 1.1, "day-live/against": 0.9, "day-live/events": 0.95,
+		"day-memory/against": 1.1, "dates-library/against": 0.7}
+	for name, floor := range map[string]float64{"screener": 0.55, "screener-ticking": 0.55, "notices": 0.55, "watchlist": 0.55,
+		"watchlist-ticking": 0.55, "chart": 0.65, "movers": 1.1, "repeated": 1.1, "mix-quiet": 0.55, "mix": 0.55, "mix-busy": 0.65,
+		"mix-gateway": 0.7, "first-100": 0.9, "first-5000": 0.55} {
+		want["day-"+name+"/against"] = floor
+		want["day-"+name+"/bytes"] = 1.1
+	}
+	if got := floorsAgainst(t, baseRelease, dayFloorsGroup); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

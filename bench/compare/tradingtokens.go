@@ -62,7 +62,7 @@ func (l *lab) guardedNode(ctx context.Context) (*guardedNode, error) {
 // and the settings with which a node accepts both.
 func (l *lab) newCredentials() (token string, secret []byte, settings []string, err error) {
 	users, secrets := l.newDir("users"), l.newDir("secret")
-	roles := protocol.RoleRead | protocol.RoleWrite | protocol.RoleAdmin | protocol.RoleMonitor
+	roles := protocol.RoleRead | protocol.RoleWrite | protocol.RoleAdmin | protocol.RoleMonitor | protocol.RolePeer
 	if token, err = auth.Add(users, auth.NewUser{Name: "service", Roles: roles}); err != nil {
 		return "", nil, nil, err
 	}

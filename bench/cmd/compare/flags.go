@@ -27,7 +27,7 @@ type flags struct {
 func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&f.only, "only", "", "run only these `benchmarks`, comma separated: "+strings.Join(compare.IDs(), ", ")+
 		"; trading selects all trading-* except trading-steady, research all research-*, application all app-*, day all day-*, "+
-		"dates all dates-*, library all library-*, instructions all instructions-*, and past those of make bench-past")
+		"day-floors those of make bench-day-floors, dates all dates-*, library all library-*, instructions all instructions-*, and past those of make bench-past")
 	set.BoolVar(&f.Quick, "quick", false, "run only the four scenarios and HTTP, with shorter rounds")
 	set.BoolVar(&f.Floors, "floors", false, "run only the benchmarks that have a floor, without peers; needs -against")
 	set.BoolVar(&f.LargeRows, "large-rows", false, fmt.Sprintf("run the large suite instead, with %d rounds by default",
@@ -46,7 +46,7 @@ func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&f.Tarantool, "tarantool", "", "`path` of tarantool (default: the one on PATH)")
 	set.StringVar(&f.Python, "python", "", "`path` of a Python with polars and duckdb (default: the first python3 on PATH that has them)")
 	set.StringVar(&f.Prices, "prices", compare.DefaultPrices, "`directory` with us_prices.csv.gz, for history-size, panel-wide and research-*")
-	set.StringVar(&f.Example, "example", compare.DefaultExample, "catalog `file` of examples/screener, for instructions-*")
+	set.StringVar(&f.Example, "example", compare.DefaultExample, "catalog `file` of examples/screener, for day-*, dates-* and instructions-*")
 	set.StringVar(&f.merge, "merge", "", "replace the measured benchmarks in this existing JSON report `file`, and keep its others")
 	set.StringVar(&f.Dir, "dir", "", "keep data in this `directory` during the run (default: the system's temporary directory)")
 	set.StringVar(&f.md, "o", "", "write the report as Markdown to this `file`")

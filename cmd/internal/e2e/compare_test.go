@@ -93,7 +93,7 @@ func TestBenchCompareChecksTheScreensOfTheApplication(t *testing.T) {
 
 func TestBenchCompareChecksThePagesOfTheExample(t *testing.T) {
 	t.Parallel()
-	requireAllSides(t, []string{"day-mix", "day-live-busy", "day-latency"})
+	requireAllSides(t, []string{"day-mix-gateway", "day-live-busy", "day-latency"})
 }
 
 func TestBenchCompareChecksTheFiguresOfTheLibrary(t *testing.T) {
