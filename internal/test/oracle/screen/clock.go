@@ -8,36 +8,43 @@ import (
 // row is the position at which a term is evaluated: one report of the table that is being stepped,
 // and what can be seen of the other tables from there.
 type row struct {
+	place
+	history []*Report // of the table that is being stepped, newest first
+	origin  *row      // step 0 of the innermost function, if flows must have its span
+	// quarterKinds are the kinds of indicators that are read as single quarters.
+	quarterKinds []string
+
+	memo memo // All rows that derive from one top row share it.
+}
+
+// place has the fields of a row that == can compare. A field outside it must be added to rowKey.
+type place struct {
 	world   *World
 	mistake string
 	subject *Subject
 
-	table   string    // that is being stepped; outside functions over time, the query's
-	foreign bool      // the row is directly inside of
-	outside string    // the table that is being stepped outside that of
-	stepped bool      // the row is inside a function over time, or of
-	atStep  bool      // the row is inside a function over time
-	anyAge  bool      // the row lists the parts of a call, which show even if step 0 is overdue
-	history []*Report // of that table, newest first
-	seen    Cut       // under which history was read
-	report  *Report   // nil at a step without a report
-	cut     Cut       // of the other tables
-	day     int       // from which "within" measures the age of their reports
+	table   string  // that is being stepped; outside functions over time, the query's
+	foreign bool    // the row is directly inside of
+	outside string  // the table that is being stepped outside that of
+	stepped bool    // the row is inside a function over time, or of
+	atStep  bool    // the row is inside a function over time
+	anyAge  bool    // the row lists the parts of a call, which show even if step 0 is overdue
+	seen    Cut     // under which history was read
+	report  *Report // nil at a step without a report
+	cut     Cut     // of the other tables
+	day     int     // from which "within" measures the age of their reports
 
 	entry    *Report // the report at which the table was entered
 	entryDay int     // from which "within" measures the age of entry
-	origin   *row    // step 0 of the innermost function, if flows must have its span
 
 	wholeYears bool // inside fy, where the flow of a second half is that of its year
-	// quarterKinds are the kinds of indicators that are read as single quarters.
-	quarterKinds []string
-	// onlyQuarters is true if these kinds are missing unless they have a single quarter.
+	// onlyQuarters is true if the row's quarterKinds are missing unless they have a single quarter.
 	onlyQuarters bool
 }
 
 // top returns the row of a subject's current report.
 func (e Evaluator) top(of *Subject) row {
-	r := row{world: e.World, mistake: e.Mistake, subject: of, cut: Uncut, day: e.World.Day}
+	r := row{world: e.World, mistake: e.Mistake, subject: of, cut: Uncut, day: e.World.Day, memo: memo{}}
 	return r.enter("")
 }
 

@@ -1,7 +1,7 @@
 // Package screen is the reference for the expressions of screens: a parser and an evaluator of its
-// own, written only from docs/reference/expressions.md, as-of.md and the rules below. It recomputes
-// every window at every step, subject by subject, so that each line can be checked against the
-// sentence that it follows.
+// own, written only from docs/reference/expressions.md, as-of.md and the rules below. It computes
+// every window from its values at every step, subject by subject, so that each line can be checked
+// against the sentence that it follows.
 //
 // Results that the page defines only up to rounding are of type Near, which carries the
 // allowed error through later operations.

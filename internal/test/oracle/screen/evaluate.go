@@ -73,7 +73,7 @@ func (r row) eval(t *term) any {
 	}
 	switch {
 	case t.overTime():
-		return r.overTime(t)
+		return r.overTimeOnce(t)
 	case t.overUniverse():
 		return r.universe(t)
 	case len(t.args) > 1 && arguments[t.what] == "":
