@@ -11,9 +11,10 @@ import (
 
 func TestAQuickScreenComputesNothingThatIsNotCached(t *testing.T) {
 	e := openMarketWith(t, manyChunks, 6, engine.Options{NoSync: true})
+	rnd := rand.New(rand.NewPCG(manyChunks, 1))
 	rewrite := func(subjects int) func() {
 		return func() {
-			rnd, p := rand.New(rand.NewPCG(uint64(subjects), 1)), &protocol.Put{}
+			p := &protocol.Put{}
 			for i := range subjects {
 				p.Reports = append(p.Reports, randomReport(rnd, marketKey(i), 5*91*protocol.SecondsPerDay))
 			}

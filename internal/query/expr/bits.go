@@ -25,6 +25,9 @@ func (b *Bits) Has(i int) bool { return b[uint(i)/64%uint(len(b))]>>(uint(i)%64)
 // Set sets the bit of row i.
 func (b *Bits) Set(i int) { b[uint(i)/64%uint(len(b))] |= 1 << (uint(i) % 64) }
 
+// Clear clears the bit of row i.
+func (b *Bits) Clear(i int) { b[uint(i)/64%uint(len(b))] &^= 1 << (uint(i) % 64) }
+
 // And returns the intersection of two bitmaps.
 func (b *Bits) And(other Bits) Bits {
 	for i := range other {

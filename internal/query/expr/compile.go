@@ -61,6 +61,8 @@ type Program struct {
 	aggregates []aggregate
 	derived    []derivedColumn
 	sections   []*Section
+	// sharedColumns is the number of derived columns that several lists read.
+	sharedColumns int
 	// types holds the type of each result.
 	types []Type
 	// constants is the number of constants that a run must supply.
@@ -330,6 +332,7 @@ func (c *compiler) finish() *Program {
 	for i := range c.program.derived {
 		c.program.bytes += c.program.derived[i].bytes()
 	}
+	c.program.findSharedColumns()
 	c.program.measureMemory()
 	return c.program
 }

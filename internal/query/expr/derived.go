@@ -40,6 +40,8 @@ type derivedColumn struct {
 	uncached bool
 	// resumption updates the column after a tick. If it is nil, the whole list runs again.
 	resumption *resumption
+	// shared is the column's index in Machine.sharedValues, or notShared.
+	shared int
 	// lastIDs memoizes idsOf.
 	lastIDs *atomic.Pointer[derivedIDs]
 }
@@ -82,6 +84,9 @@ type Inputs struct {
 	// also sets Formula. If it looks up the exchange rate for a price, for example, a tick of the
 	// price then does not repeat the lookup.
 	Formula bool
+	// Shallow is true if computing the column after a tick takes only the newest reports and other
+	// derived columns, so that it is nearly as cheap as reading a cached value.
+	Shallow bool
 	// Attributes is true if the column reads attributes of the subject. This requires Formula.
 	Attributes bool
 	// Sections is true if the column reads a Section. The other fields omit the inputs of the
@@ -105,7 +110,8 @@ type DerivedSource interface {
 	//
 	//   - If values is not nil, it holds the cached column.
 	//   - If computeFrom is not nil, the caller computes the column from that block, and then calls
-	//     StoreDerived. The block has the same rows, but its Members are the rows to compute.
+	//     StoreDerived. Its Members are the rows to compute. It may have other subjects than the
+	//     current block, and another length.
 	//   - If both are nil, the caller computes the column from the current block, and stores
 	//     nothing.
 	Derived(id string, inputs *Inputs, dst []float64) (values []float64, computeFrom *Block)
@@ -179,7 +185,7 @@ func (c *compiler) deriveFormula(tree *node, ctx evalContext) (v compiledValue, 
 		compile()
 		return v, err
 	}
-	d := derivedColumn{instructionList: new(instructionList), inputs: Inputs{Tables: []int{c.ownTable.Slot}, Formula: true}}
+	d := derivedColumn{instructionList: new(instructionList), inputs: Inputs{Tables: []int{c.ownTable.Slot}, Formula: true, Shallow: true}}
 	c.emitInto(d.instructionList, ctx.pass, compile)
 	if err != nil {
 		return v, err
@@ -404,6 +410,11 @@ func (m *Machine) readDerived(k, blockIndex int, b *Block, dst []float64) []floa
 		return b.Sweep.Sweep(SweptColumn{machine: m, index: k}, dst)
 	}
 	compute := func(input *Block) []float64 {
+		if input != b && d.inputs.Formula {
+			// The cache has chosen other rows, for which the shared columns have other values.
+			outer := m.beginBlock()
+			defer func() { m.blockNumber = outer }()
+		}
 		switch {
 		case input.Sweep != nil && !d.inputs.Formula:
 			// The register of the result serves as the buffer.

@@ -86,6 +86,9 @@ func (m *Machine) runUniform(f *frame, il *instructionList) {
 // runBlock executes the scheduled instructions on one block. If the Source caches texts
 // (TextSource), an instruction that processes texts first tries that cache.
 func (m *Machine) runBlock(f *frame, il *instructionList, blockIndex int, b *Block) {
+	if f.ofPass {
+		m.beginBlock()
+	}
 	var source TextSource
 	if il.textualCount > 0 {
 		source, _ = b.Source.(TextSource)

@@ -217,11 +217,41 @@ func (m *Machine) windowOfBlock(w *window, state *windowState, blockIndex int, b
 		f := m.readyFrame(&key.frame, list)
 		m.runBlock(f, list, blockIndex, b)
 		key.rows.numbers = f.numbers[list.outputs[0]]
+		// The last instruction of the list packs the key.
+		pack := &list.instructions[len(list.instructions)-1]
+		if keys := f.columns[pack.inputs[0]]; keys != nil && w.walk.Table == NoTable {
+			return m.windowByKey(w, state, b, keys, dst)
+		}
 	}
 	if reported, ok := w.currentRows(b); ok {
 		return m.lastOfBlock(w, state, blockIndex, b, reported, dst)
 	}
 	return m.computeWindow(w, state, b.Source, dst)
+}
+
+// windowByKey computes a call to of() whose keys are a cached column, and whose result depends on
+// nothing but the key. It walks from one member of each key, and copies its result to the others.
+func (m *Machine) windowByKey(w *window, state *windowState, b *Block, keys *TextColumn, dst []float64) []float64 {
+	state.open = zeroed(state.open, len(dst))
+	for i := range keys.rows {
+		for first := range new(keys.rows[i].And(b.Members)).Rows {
+			state.open[first] = true
+			break
+		}
+	}
+	fillMissing(dst)
+	m.beginWalk(w, state)
+	m.walk(w, state, b.Source, state.open, dst)
+	for i := range keys.rows {
+		var value float64
+		for row := range new(keys.rows[i].And(b.Members)).Rows {
+			if state.open[row] {
+				value = dst[row]
+			}
+			dst[row] = value
+		}
+	}
+	return dst
 }
 
 // windowOfSteps is like windowOfBlock, but computes the window for every step of an outer window at

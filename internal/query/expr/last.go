@@ -17,11 +17,23 @@ type CurrentSource interface {
 // evaluated on the current reports of a block.
 func (w *window) currentRows(b *Block) (rows Bits, ok bool) {
 	source, ok := b.Source.(CurrentSource)
-	beginsAtCurrent := w.fn == fnLast && w.daily && w.minValues == 1 && w.walk.Last.N == 0 && !w.walk.Age.Limited
-	if !ok || !beginsAtCurrent || b.Sweep != nil || slices.ContainsFunc(w.args.instructions, w.needsSteps) {
+	if !ok || b.Sweep != nil || !w.takesCurrent() {
 		return rows, false
 	}
 	return source.Reported(w.walk.Table)
+}
+
+// takesCurrent reports whether the window is a call to last whose result is the value of its
+// argument in the current report, unless that is missing.
+func (w *window) takesCurrent() bool {
+	beginsAtCurrent := w.fn == fnLast && w.daily && w.minValues == 1 && w.walk.Last.N == 0 && !w.walk.Age.Limited
+	return beginsAtCurrent && w.readsOneReport()
+}
+
+// readsOneReport reports whether the arguments are computed from the indicators of a single report
+// of the clock, as close and if(close > 0, close, missing) are.
+func (w *window) readsOneReport() bool {
+	return !slices.ContainsFunc(w.args.instructions, w.needsSteps)
 }
 
 // needsSteps reports whether an instruction of the argument may have another result for a subject

@@ -27,6 +27,11 @@ type Machine struct {
 	// runCount is the number of runs begun so far. It also identifies the current run.
 	runCount uint64
 
+	// sharedValues holds the values of the shared derived columns (derived_shared.go). blockNumber
+	// identifies the rows on which the machine is working, and blocksBegun is its highest value.
+	sharedValues             []sharedValues
+	blockNumber, blocksBegun uint64
+
 	// The next fields serve functions over time.
 
 	// reducer is the working memory for reducing windows.
@@ -110,6 +115,8 @@ type frame struct {
 	columns []*TextColumn
 	// textsHandled counts the texts that were processed one by one. See TextSource.SpendTexts.
 	textsHandled int
+	// ofPass is true if the frame belongs to a pass, which runs once for each block.
+	ofPass bool
 
 	// The remaining fields are used only by the instruction lists of derived columns and windows,
 	// which are not passes and run only when they are needed. See readyFrame.
@@ -191,7 +198,7 @@ func (m *Machine) load(f *frame, in *instruction, blockIndex int, b *Block, n in
 	case codeSection:
 		f.numbers[in.dst] = b.Source.(SectionSource).Section(&m.sections[in.operand], f.storage.numbers[in.dst][:n])
 	case codeDerived:
-		f.numbers[in.dst] = m.readDerived(in.operand, blockIndex, b, f.storage.numbers[in.dst][:n])
+		f.numbers[in.dst] = m.readShared(in.operand, blockIndex, b, f.storage.numbers[in.dst][:n])
 	}
 }
 

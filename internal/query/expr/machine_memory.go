@@ -1,5 +1,7 @@
 package expr
 
+import "unsafe"
+
 // A machine is long-lived: its owner loads one program after another into it. Unloading a program
 // moves its frames, which hold the registers, and its inner machines to idle lists, from which the
 // next program takes them. Switching between many programs therefore allocates little, and no
@@ -19,11 +21,14 @@ func (m *Machine) Load(p *Program) *Machine {
 	m.unload()
 	m.program = p
 	m.derivedStates = zeroed(m.derivedStates, len(p.derived))
+	m.sharedValues = resized(m.sharedValues, p.sharedColumns)
 	m.aggregateValues = resized(m.aggregateValues, len(p.aggregates))
 	m.groups = resized(m.groups, len(p.aggregates))
 	m.secondArgs = zeroed(m.secondArgs, len(p.aggregates))
 	for _, pass := range p.passes {
-		m.frames = append(m.frames, m.takeFrame(pass))
+		f := m.takeFrame(pass)
+		f.ofPass = true
+		m.frames = append(m.frames, f)
 	}
 	for _, s := range p.sections {
 		m.sections = append(m.sections, SectionRun{Section: s, Machine: m.takeMachine(s.Program)})
@@ -75,6 +80,7 @@ func (p *Program) measureMemory() {
 			p.fixedBytes += r.argumentProgram.fixedBytes
 		}
 	}
+	p.fixedBytes += p.sharedColumns * int(unsafe.Sizeof(sharedValues{}))
 	// For each subject, an aggregate holds its arguments (float64) and its group (int32).
 	const valueBytes, groupBytes = 8, 4
 	for i := range p.aggregates {
@@ -120,7 +126,7 @@ func (m *Machine) takeFrame(il *instructionList) *frame {
 	f.folded = zeroed(f.folded, len(il.instructions))
 	f.columns = zeroed(f.columns, len(il.instructions))
 	f.run = 0 // Runs count from 1, so readyFrame computes the uniform registers again.
-	f.onSteps = false
+	f.onSteps, f.ofPass = false, false
 	return f
 }
 

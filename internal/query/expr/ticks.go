@@ -15,6 +15,8 @@ import (
 //     count and the sum of those 199 prices. Each field of the summary is cached as a separate
 //     derived column. Resuming the window combines the summary with the new value at step 0.
 //
+// A short call to last needs neither, because step 0 usually decides it (last.go).
+//
 // ticks_plan.go decides at compile time which of these applies. This file holds the resumable
 // reducers, and the code that runs them.
 
@@ -229,12 +231,13 @@ func (m *Machine) resumeBlock(d *derivedColumn, state *derivedState, b *Block) [
 	direct := memory.direct[:b.Len]
 	summary := &m.reducer.summary
 	counts := fields[0]
-	for i := range dst {
-		dst[i] = missing
-		direct[i] = b.Members.Has(i) && counts[i] == unsummarized
+	fillMissing(dst)
+	clear(direct)
+	for i := range b.Members.Rows {
+		direct[i] = counts[i] == unsummarized
 		// The comparison is false for NaN and for unsummarized, so it selects the rows that have a
 		// summary.
-		if b.Members.Has(i) && counts[i] >= 0 {
+		if counts[i] >= 0 {
 			for k := range d.resumption.fields {
 				summary[k] = fields[k][i]
 			}
@@ -254,13 +257,16 @@ func (m *Machine) resumeBlock(d *derivedColumn, state *derivedState, b *Block) [
 }
 
 // newestArguments fills resumeState.newest with the arguments of a window at step 0. It uses the
-// cheapest of three methods: it reads a plain indicator, runs a separate program, or walks to step
-// 0.
+// cheapest of three methods: it evaluates the arguments on the current reports, runs a separate
+// program, or walks to step 0.
 func (m *Machine) newestArguments(d *derivedColumn, state *derivedState, b *Block) {
 	stepZero, dst := d.resumption.argumentWindow, &m.resuming.newest
-	// The argument is a plain indicator of the clock, so read it from the current reports.
-	if in := stepZero.soleColumn(); in != nil && in.place == (Place{Table: stepZero.walk.Table}) {
-		copy(dst[0][:], b.Numbers(in.place, in.operand, dst[0][:b.Len]))
+	if stepZero.readsOneReport() {
+		f := m.readyFrame(&state.frame.windows[0].frame, stepZero.args)
+		m.runBlock(f, stepZero.args, 0, b)
+		for i, register := range stepZero.args.outputs {
+			copy(dst[i][:], f.numbers[register])
+		}
 		return
 	}
 	// The separate program computes the arguments at the current reports, without a walk.

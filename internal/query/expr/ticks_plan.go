@@ -3,11 +3,12 @@ package expr
 import "slices"
 
 // This file decides at compile time what a derived column can keep after a tick, which replaces
-// values in the newest report (ticks.go). There are three outcomes:
+// values in the newest report (ticks.go). There are four outcomes:
 //
 //   - The whole value stays valid, as for ago(close, 5d), which does not read the newest report.
 //   - A summary of the older steps stays valid, as for mean(close, 200d). The column gets a
 //     resumption.
+//   - Nothing needs to stay valid, as for last(close, 5d), which the newest report usually decides.
 //   - Nothing stays valid, as for median(close, 200d). The column is computed again.
 
 // resumption describes how to update a derived column after a tick (ticks.go). The column must
@@ -96,6 +97,9 @@ func (c *compiler) planTicks(d *derivedColumn, n *node) (err error) {
 	case w.walk.Skip > 0:
 		// The window does not include step 0, so its whole value stays valid.
 		d.inputs = olderInputs
+	case w.takesCurrent() && w.walk.Kind == Counted && w.walk.Count <= shortWindow:
+		// Few rows need the older steps, and walking through them costs no more than a summary.
+		d.inputs.Shallow = true
 	case nested.roundingMayDiffer, w.function == nil, w.function.reducer.resumable == nil:
 		// Resuming could change the rounding, or the function has no resumableReducer.
 	case w.function.reducer == byMoments && w.walk.Kind == Counted && w.walk.Count <= shortWindow:
@@ -116,7 +120,7 @@ func (c *compiler) planTicks(d *derivedColumn, n *node) (err error) {
 			inputs:           olderInputs,
 			argumentWindow:   &window{walk: walk, daily: true, args: w.args, fn: fnAgo},
 		}
-		d.resumption = r
+		d.resumption, d.inputs.Shallow = r, true
 		if w.isDeviation() {
 			// A standard deviation has one argument, and needs no fields for a second.
 			r.fields = deviationFields

@@ -329,6 +329,18 @@ func (t *textInterner) number(set []string) float64 {
 // pack executes codePack, which converts the texts or sets of n rows to their numbers.
 func (t *textInterner) pack(f *frame, in *instruction, n int) {
 	dst := f.storage.numbers[in.dst][:n]
+	f.numbers[in.dst] = dst
+	if column := f.columns[in.inputs[0]]; column != nil && column.texts != nil {
+		// A cached column has an index, so each distinct text is looked up only once.
+		fillMissing(dst)
+		for i := range column.distinct {
+			number := t.number(column.distinct[i : i+1])
+			for row := range column.rows[i].Rows {
+				dst[row] = number
+			}
+		}
+		return
+	}
 	for i := range dst {
 		if Type(in.operand) == Set {
 			dst[i] = t.number(f.sets[in.args[0]].Of(i))
@@ -336,7 +348,6 @@ func (t *textInterner) pack(f *frame, in *instruction, n int) {
 			dst[i] = t.number(f.texts[in.args[0]][i : i+1])
 		}
 	}
-	f.numbers[in.dst] = dst
 }
 
 // unpack executes codeUnpack, which converts the numbers of n rows back to texts or sets.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -50,6 +51,7 @@ func newChunk() *Chunk {
 func (c *Chunk) clone() *Chunk {
 	n := *c
 	n.records, n.views = c.records.clone(), new(atomic.Value)
+	n.touched, n.touchedAfter = expr.Bits{}, c.changed
 	if c.pieces == nil {
 		n.rows = slices.Clone(c.rows)
 	} else {
@@ -88,6 +90,7 @@ func (c *Chunk) reshape(to *series.Shape) {
 // newest.
 func (c *Chunk) set(row int, s series.Cursor, version uint64, all *series.Shapes) {
 	c.series[row], c.changed = s.Detach(), version
+	c.touched.Set(row)
 	c.sums.set(row, c.series[row].Summary(version))
 	if !s.Exists() {
 		c.setDate(row, series.NoDate)
@@ -101,9 +104,8 @@ func (c *Chunk) show(row int, s series.Cursor, i int, all *series.Shapes) {
 	if !c.shape.Covers(s.Shape()) {
 		c.reshape(all.Union(c.shape, s.Shape()))
 	}
-	words := c.ownRow(row)
-	words[0] = uint64(s.Date(i))
-	s.CopyBits(words[1:], i, c.shape)
+	c.setDate(row, s.Date(i))
+	s.CopyBits(c.ownRow(row)[1:], i, c.shape)
 }
 
 // Summary returns the summary of a row's series; zero if it has none.
@@ -114,6 +116,13 @@ func (c *Chunk) Resident(row int) *series.Series { return c.series[row] }
 
 // Cache returns a slot for data that is computed from the chunk. A modified copy starts empty.
 func (c *Chunk) Cache() *atomic.Value { return c.views }
+
+// DateCache is like Cache, for data that is computed from the dates of the rows alone. A modified
+// copy keeps that data unless one of its dates differs.
+func (c *Chunk) DateCache() *atomic.Value { return c.dateCache }
+
+// Reported returns the rows that have a report. The caller must not change them.
+func (c *Chunk) Reported() *expr.Bits { return &c.reported }
 
 // Wide reports whether the rows are split into pieces.
 func (c *Chunk) Wide() bool { return c.pieces != nil }

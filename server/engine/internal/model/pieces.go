@@ -3,7 +3,10 @@ package model
 import (
 	"math"
 	"slices"
+	"sync/atomic"
 	"unsafe"
+
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 const (
@@ -71,7 +74,19 @@ func (c *Chunk) ownRow(row int) []uint64 {
 // Date returns the report date of a row's newest report, or series.NoDate.
 func (c *Chunk) Date(row int) int64 { return int64(c.row(row)[0]) }
 
-func (c *Chunk) setDate(row int, date int64) { c.ownRow(row)[0] = uint64(date) }
+func (c *Chunk) setDate(row int, date int64) {
+	if date != c.Date(row) {
+		c.ownRow(row)[0] = uint64(date)
+		if !c.ownsDateCache {
+			c.dateCache, c.ownsDateCache = new(atomic.Value), true
+		}
+	}
+	if date == series.NoDate {
+		c.reported.Clear(row)
+	} else {
+		c.reported.Set(row)
+	}
+}
 
 // CopyColumn copies the column at a place of the rows' values.
 func (c *Chunk) CopyColumn(place int, dst []float64) {

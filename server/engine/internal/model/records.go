@@ -1,6 +1,7 @@
 package model
 
 import (
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
@@ -21,6 +22,17 @@ type records struct {
 	origins chunkOrigins
 	// regular marks the subjects for which reportsRegularly holds.
 	regular expr.Bits
+	// reported marks the subjects that have a report.
+	reported expr.Bits
+
+	// Only the series in touched have changed after the log entry touchedAfter, which is the
+	// version of the chunk that this chunk was copied from.
+	touched      expr.Bits
+	touchedAfter uint64
+
+	// dateCache is the result of Chunk.DateCache. Copies share it until a date changes.
+	dateCache     *atomic.Value
+	ownsDateCache bool
 }
 
 // recordsBytes is the memory that records take.
@@ -40,7 +52,7 @@ const summaryRows = 16
 var noSummaries [summaryRows]series.Summary
 
 func newRecords() *records {
-	r := new(records)
+	r := &records{dateCache: new(atomic.Value), ownsDateCache: true}
 	for i := range r.sums.pieces {
 		r.sums.pieces[i] = &noSummaries
 	}
@@ -50,7 +62,7 @@ func newRecords() *records {
 // clone returns a copy that may be changed; r must not be changed any more.
 func (r *records) clone() *records {
 	n := *r
-	n.sums.own, n.origins.own = 0, false
+	n.sums.own, n.origins.own, n.ownsDateCache = 0, false, false
 	return &n
 }
 

@@ -110,7 +110,7 @@ type Table struct {
 	blocks  int // of these, bytes of their blocks
 
 	changes uint64 // of a subject's reports, since the table was loaded
-	ticking bool   // one of them was a tick
+	ticks   tickVersions
 	// rewrites counts the changes that were not ticks.
 	rewrites uint64
 

@@ -1,10 +1,24 @@
 package model
 
-import "github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
 
 // A tick is a change of a series that replaces only values of its newest report, and no split
 // ratio. It leaves the history version of the series as it was, so that what was computed from
 // earlier reports, from dates or from splits stays valid.
+
+// tickVersions holds the log indexes of a table's last ticks, or 0 for none since it was loaded.
+type tickVersions struct {
+	// last is the last tick that changed any value.
+	last uint64
+	// byColumn has the last tick that changed each column. The columns of a wide table share
+	// entries, so an entry may be too new, but never too old.
+	byColumn [32]uint64
+}
+
+func (t *tickVersions) of(column int) *uint64 { return &t.byColumn[uint(column)%uint(len(t.byColumn))] }
 
 // ratioColumns returns the columns of a table that hold the split ratios of any table.
 func (c *Catalog) ratioColumns(slot int) (columns []int) {
@@ -22,7 +36,11 @@ func (t *TableBuilder) tick(c *Chunk, row int, next *series.Series, version uint
 	sum := *c.sums.of(row)
 	sum.Version, sum.Values = version, uint32(int(sum.Values)+next.NewestValues()-c.series[row].NewestValues())
 	c.sums.set(row, sum)
-	c.series[row], c.changed, t.t.ticking = next, version, true
+	for column := range next.ChangedColumns(c.series[row]) {
+		*t.t.ticks.of(column), t.t.ticks.last = version, version
+	}
+	c.series[row], c.changed = next, version
+	c.touched.Set(row)
 	t.t.changes++
 }
 
@@ -64,15 +82,23 @@ func (c *Chunk) noteEdit(before, after series.Summary, since int64, version uint
 	c.history, c.edits = version, c.edits.with(tableEdit{startOfEdit(since), version})
 }
 
-// Ticking reports whether the table has had a tick since it was loaded.
-func (t *Table) Ticking() bool { return t.ticking }
+// LastTick returns the index of the last tick that changed a value, or 0 if the table has had none
+// since it was loaded.
+func (t *Table) LastTick() uint64 { return t.ticks.last }
 
-// AddChanged sets the bits of the rows whose series have changed since a log entry, with or without
-// counting ticks.
-func (c *Chunk) AddChanged(rows *[ChunkRows / 64]uint64, since uint64, ticks bool) {
+// LastTickOf is LastTick for the values of one column. It may return the index of a later tick.
+func (t *Table) LastTickOf(column int) uint64 { return *t.ticks.of(column) }
+
+// ChangedSince returns the rows whose series have changed since a log entry, with or without
+// counting ticks. It may also return other rows of the last write.
+func (c *Chunk) ChangedSince(since uint64, ticks bool) (rows expr.Bits) {
+	if ticks && since >= c.touchedAfter {
+		return c.touched
+	}
 	for i := range ChunkRows {
 		if sum := c.sums.of(i); sum.History > since || ticks && sum.Version > since {
-			rows[i/64] |= 1 << (i % 64)
+			rows.Set(i)
 		}
 	}
+	return rows
 }

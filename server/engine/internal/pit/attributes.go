@@ -60,9 +60,9 @@ func (b *Block) Heads(slot int, a expr.Attribute, dst []float64) []float64 {
 	if a == expr.ReportDate && reports.section.Valid() {
 		return b.indexedDays(reports, dst)
 	}
-	for i := range dst {
-		dst[i] = protocol.Missing
-		if r, ok := reports.Report(b, i); ok && b.Members.Has(i) {
+	AllMissing(dst)
+	for i := range b.Members.Rows {
+		if r, ok := reports.Report(b, i); ok {
 			dst[i] = attributeOf(r, a)
 		}
 	}
@@ -128,22 +128,26 @@ func (b *Block) Texts(a expr.Attribute, dst []string) []string {
 	}
 	for i := range dst {
 		dst[i] = ""
-		if !b.Members.Has(i) {
-			continue
-		}
-		subject := b.reader.Subject(b.Number(i))
-		switch a {
-		case expr.SubjectKey:
-			dst[i] = subject.Key
-		case expr.Name:
-			dst[i] = subject.Name
-		case expr.Status:
-			dst[i] = subject.Status
-		case expr.Category:
-			dst[i] = subject.Category
+		if b.Members.Has(i) {
+			dst[i] = textOf(b.reader.Subject(b.Number(i)), a)
 		}
 	}
 	return dst
+}
+
+// textOf returns a textual attribute of a subject.
+func textOf(subject *protocol.Subject, a expr.Attribute) string {
+	switch a {
+	case expr.SubjectKey:
+		return subject.Key
+	case expr.Name:
+		return subject.Name
+	case expr.Status:
+		return subject.Status
+	case expr.Category:
+		return subject.Category
+	}
+	return ""
 }
 
 // Sets implements expr.Source. It returns each member's tags of a kind, or its topics if kind is

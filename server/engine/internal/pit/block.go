@@ -133,11 +133,24 @@ func (b *Block) KeepReported(slot int) {
 		}
 		return
 	}
-	for i := range b.Len {
-		if b.Members.Has(i) && !current.has(b, i) {
-			b.Members[i/64] &^= 1 << (i % 64)
+	b.Members = b.shownMembers(slot)
+}
+
+// shownMembers returns the members that have a report in Table.Shown, which must not be nil.
+func (b *Block) shownMembers(slot int) (rows expr.Bits) {
+	shown := b.reader.Table(slot).Shown
+	if b.Chunk >= 0 {
+		if c := shown.Chunk(b.Chunk); c != nil {
+			rows = b.Members.And(*c.Reported())
+		}
+		return rows
+	}
+	for i := range b.Members.Rows {
+		if c, row := shown.ChunkOf(b.List[i]); c != nil && c.Reported().Has(row) {
+			rows.Set(i)
 		}
 	}
+	return rows
 }
 
 // KeepReportedSince removes the members whose current report in a table is dated before a day, or
@@ -271,10 +284,8 @@ func (b *Block) AdjustedCurrent(table *Table, column int, dst []float64) []float
 	}
 	adjustment, _ := b.reader.SplitsOf(table.Slot, column)
 	ratios := b.reader.Root.Table(adjustment.Slot)
-	for i := range AllMissing(dst) {
-		if !b.Members.Has(i) {
-			continue
-		}
+	AllMissing(dst)
+	for i := range b.Members.Rows {
 		n := b.Number(i)
 		c, row := table.Shown.ChunkOf(n)
 		if c == nil || c.Date(row) == series.NoDate {
@@ -310,13 +321,21 @@ func (b *Block) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 			fixed:  true,
 			moment: moment{to: series.Latest, known: series.Latest, day: b.reader.Day()},
 		})
-		for i := range b.Len {
-			r := stepRun{subject: b.Number(i), group: int32(i), length: 1}
-			if !b.Members.Has(i) {
-				r.position = noReport
+		// The rows between two that need a window form a single run without reports.
+		next := 0
+		skipTo := func(row int) {
+			if row > next {
+				subjects.runs = append(subjects.runs, stepRun{group: int32(next), position: noReport, length: int32(row - next)})
 			}
-			subjects.runs = append(subjects.runs, r)
 		}
+		for i := range b.Members.Rows {
+			if wanted == nil || wanted[i] {
+				skipTo(i)
+				subjects.runs = append(subjects.runs, stepRun{subject: b.Number(i), group: int32(i), length: 1})
+				next = i + 1
+			}
+		}
+		skipTo(b.Len)
 		subjects.rows = b.Len
 		// If the current reports must be searched for, the walks of the block share one search.
 		if w.Kind != expr.OtherSubject && b.reader.Table(w.Table).Shown == nil {

@@ -116,6 +116,9 @@ func (b *Block) indexSection(slot int) *timeindex.Section {
 
 // Reported implements expr.CurrentSource.
 func (b *Block) Reported(slot int) (rows expr.Bits, ok bool) {
+	if b.reader.Table(slot).Shown != nil {
+		return b.shownMembers(slot), true
+	}
 	if !b.Indexed(slot) {
 		return rows, false
 	}

@@ -100,7 +100,7 @@ func (c chunkFacts) chunkMayHave(t *pit.Table, trait *notices.Trait, chunk int) 
 	if stored == nil {
 		return false
 	}
-	b := c.beginBlock(notices.ChunkRows{Chunk: chunk, Rows: *reportedRows(stored)})
+	b := c.beginBlock(notices.ChunkRows{Chunk: chunk, Rows: *stored.Reported()})
 	values, pending := b.lookupDerived(t, derivedID{id: trait.Name}, nil, nil)
 	if pending != nil && c.universe.reader.Proceed() {
 		dst := pit.AllMissing(b.derivation.values[:])

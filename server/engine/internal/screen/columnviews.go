@@ -8,9 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
@@ -28,18 +26,11 @@ import (
 // algorithm: a hand moves around the ring, and evicts the first view that no query has read since
 // the hand last passed it.
 
-// columnViews holds the views of a chunk's stored columns, and other values that are computed from
-// the chunk alone.
+// columnViews holds the views of a chunk's stored columns.
 //
 // A view is created when its column is first read, and lives no longer than its chunk. A write
 // replaces the chunks that it touches, and the new chunks start without views.
 type columnViews struct {
-	// reported caches the set of rows that have a report.
-	reported atomic.Pointer[expr.Bits]
-	// recent caches the last result of rowsReportedSince.
-	recent atomic.Pointer[recentRows]
-	// newest caches the date of the newest report.
-	newest atomic.Pointer[int64]
 	// columns has one entry for each column that the chunk stores, in the chunk's order.
 	columns []atomic.Pointer[columnView]
 }
@@ -61,6 +52,8 @@ type columnView struct {
 	verifiedFor atomic.Uint64
 	// used is set when a query reads the view, and cleared when the hand passes the view.
 	used atomic.Bool
+	// dated is set if the texts are not the same on all days.
+	dated bool
 	// version identifies the inputs from which the view of a derived column was computed. A higher
 	// version is newer. Which counter it comes from depends on the column: inputState.version for
 	// most columns, universeVersion for a function of the universe, and model.Root.AttributeVersion
@@ -308,44 +301,6 @@ func (c *columnCache) replace(ringIndex int, v *columnView) {
 	c.extra += v.extraViews() - c.resident[ringIndex].extraViews()
 	v.ringIndex = ringIndex
 	c.resident[ringIndex] = v
-}
-
-// reportedRows returns the rows of a chunk that have a report.
-func reportedRows(c *model.Chunk) *expr.Bits {
-	views := viewsOf(c)
-	if b := views.reported.Load(); b != nil {
-		return b
-	}
-	b := new(expr.Bits)
-	for row := range model.ChunkRows {
-		if c.Date(row) != series.NoDate {
-			b.Set(row)
-		}
-	}
-	views.reported.Store(b)
-	return b
-}
-
-// recentRows are the rows of a chunk whose report is not dated before a day.
-type recentRows struct {
-	day  int64
-	rows expr.Bits
-}
-
-// rowsReportedSince returns the rows of a chunk whose report is not dated before a day.
-func rowsReportedSince(c *model.Chunk, day int64) *expr.Bits {
-	views := viewsOf(c)
-	if r := views.recent.Load(); r != nil && r.day == day {
-		return &r.rows
-	}
-	r := &recentRows{day: day}
-	for row := range reportedRows(c).Rows {
-		if c.Date(row) >= day*protocol.SecondsPerDay {
-			r.rows.Set(row)
-		}
-	}
-	views.recent.Store(r)
-	return &r.rows
 }
 
 // viewsOf returns the views of a chunk, which are attached to the chunk itself. It creates an empty

@@ -23,7 +23,8 @@ import (
 //  1. Find each chunk's view for the root of the query. After a write, the view is a copy of the
 //     previous view in which the changed rows are pending.
 //  2. Compute the pending rows: usually all pending rows of a chunk, and only the members of a
-//     list. The time index may have some of these rows from other dates.
+//     list. The time index may have some of these rows from other dates. After a small write, the
+//     pending rows of many chunks form one block (changedblock.go).
 //  3. Store the computed rows in the views, and in the time index.
 //
 // To recall a row is to take its value from the time index. At the first use of a past date, a
@@ -49,10 +50,15 @@ type derivation struct {
 	column *derivedColumn
 	// recall is the lookup in the time index. It is inactive if the index is not used.
 	recall timeindex.Recall
-	// views holds the view of each pending member of a list, or the single view of a chunk.
+	// views holds the view of each subject that is computed in a list, or the single view of a chunk.
 	views []*columnView
 	// onlyMembers is set if a chunk leaves its other rows pending. dst is then a copy of the view.
 	onlyMembers bool
+	// changed lists the subjects of block if it is a block of changed subjects (changedblock.go).
+	// It is empty otherwise.
+	changed []uint32
+	// lastTick is inputTable.lastTick for the column's own table.
+	lastTick uint64
 	// dst is the column that StoreDerived returns. It already has the values that were cached.
 	dst []float64
 	// values is a scratch buffer in which callers may compute the pending rows.
@@ -126,7 +132,7 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 // pending.
 func (d *derivedUse) newView(base *columnView, inputs inputState, chunk int) *columnView {
 	v := &columnView{version: inputs.version, presenceHash: inputs.present}
-	reported := reportedRows(d.tables[0].Chunk(chunk))
+	reported := d.tables[0].Chunk(chunk).Reported()
 	pending := *reported
 	if base != nil {
 		pendingInBase := base.copyTo(&v.values)
@@ -153,7 +159,8 @@ const repairShare = 16
 //
 //   - If all rows are cached, it returns their values and no block.
 //   - If rows are pending, it returns no values, and a block whose members are the pending rows.
-//     The caller must compute the values of that block, and pass them to StoreDerived.
+//     The caller must compute the values of that block, and pass them to StoreDerived. That block
+//     may be a list of other subjects and of another length.
 //   - It returns neither if the column is not admitted to the cache, if the block is a chunk
 //     without reports, or if a quick screen has run out of budget.
 //
@@ -167,6 +174,7 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 	}
 	u, work := s.universe, s.derivation
 	work.recall.Reset()
+	work.changed = work.changed[:0]
 	if inputs != nil && u.derived.admission.bypassesCache(table) {
 		// The column gets no views at this date, so only the time index can cache its values.
 		inIndex := s.recall(table, id, inputs, s.Members, dst)
@@ -178,6 +186,10 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 	column := u.derived.column(table, id, inputs)
 	if column.derivedColumn == nil {
 		return nil, nil
+	}
+	work.lastTick = column.tables[0].lastTick
+	if s.ofChanged && column.followsLastTick() && inputs.Shallow {
+		return nil, s.deriveInPlace(inputs, dst)
 	}
 	values, pending := dst, expr.Bits{}
 	isList := s.Chunk < 0
@@ -205,7 +217,10 @@ func (s *subjectBlock) lookupDerived(table *pit.Table, id derivedID, inputs *exp
 	work.column = column.derivedColumn
 	work.dst = values
 	rows := countBits(&pending)
-	repair := !isList && rows*repairShare < countBits(reportedRows(table.Base.Chunk(s.Chunk)))
+	if s.joinsChanged(table, column, rows) {
+		return nil, s.deriveChanged(column, inputs, pending)
+	}
+	repair := !isList && rows*repairShare < countBits(table.Base.Chunk(s.Chunk).Reported())
 	// The time index helps where each date has its own column, but the dates share most values.
 	// That is so at a past date. It is also so at a date after the table's last report: all such
 	// dates read the newest reports, but the stock splits up to each date may differ.
@@ -258,6 +273,7 @@ func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBloc
 		work.begun = true
 	}
 	b.live = live
+	b.ofChanged = s.ofChanged
 	b.Sparse = sparse
 	return b
 }
@@ -339,7 +355,7 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 	}
 	s.derivation.exprBlock = pending.exprBlock()
 	// Tell the expression if ticks are likely to outdate the column soon; see expr.Block.Ticking.
-	s.derivation.exprBlock.Ticking = pending.live && table.Base.Ticking() && table.To == series.Latest &&
+	s.derivation.exprBlock.Ticking = pending.live && s.derivation.lastTick > 0 && table.To == series.Latest &&
 		allReportLastDay(s.universe.Root, table.Base, inputs.Subjects) && s.universe.service.switches.On(caches.Summaries)
 	if indexLookup := &s.derivation.recall; indexLookup.Active() && indexLookup.Uncacheable == (expr.Bits{}) {
 		// The time index keeps the values for the following dates, so a sweep would be wasted.
@@ -356,7 +372,7 @@ func (s *subjectBlock) hasFarFewerThan(other *pit.Table) bool {
 	const farFewer = 16
 	own := s.universe.Root.Table(s.universe.reader.Own()).Chunk(s.Chunk)
 	theirs := other.Base.Chunk(s.Chunk)
-	return theirs != nil && (own == nil || countBits(reportedRows(own))*farFewer < countBits(reportedRows(theirs)))
+	return theirs != nil && (own == nil || countBits(own.Reported())*farFewer < countBits(theirs.Reported()))
 }
 
 // StoreDerived stores the values computed for the block that lookupDerived returned last, and
@@ -364,17 +380,29 @@ func (s *subjectBlock) hasFarFewerThan(other *pit.Table) bool {
 func (s *subjectBlock) StoreDerived(values []float64) []float64 {
 	work := s.derivation
 	if s.universe.reader.Failure() != nil {
-		// The query has failed, so its values must not be cached.
-		return values
+		// The query has failed, so its values must not be cached. A block of changed subjects has
+		// fewer values than the caller expects.
+		return pit.AllMissing(work.values[:s.Len])
 	}
 	if work.recall.Active() {
 		values = work.recall.Store(values)
+	}
+	if work.column == nil && s.ofChanged {
+		// The values are a register, which the column's next evaluation overwrites.
+		copy(work.dst, values)
+		return work.dst
 	}
 	if work.column == nil {
 		return values
 	}
 	work.column.mu.Lock()
 	defer work.column.mu.Unlock()
+	if len(work.changed) > 0 {
+		for i, number := range work.changed {
+			work.views[i].set(number&model.ChunkMask, values[i])
+		}
+		return work.dst
+	}
 	if s.Chunk >= 0 && work.onlyMembers {
 		work.views[0].completeRows(work.block.Members, values)
 		for row := range work.block.Members.Rows {

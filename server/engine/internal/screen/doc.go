@@ -60,7 +60,8 @@
 //  3. compiler.go, parse.go and programs.go compile expressions and cache the programs. link.go
 //     links the programs of screens with filters or a selection.
 //  4. source.go supplies the columns of a block. columnviews.go, derivedcolumns.go, derivation.go
-//     and inputs.go cache them, and package pit reads the columns that are not cached.
+//     and inputs.go cache them, and changedblock.go updates them after a small write. Package pit
+//     reads the columns that are not cached.
 //  5. rank.go sorts the matches, and page.go fills in the result. budget.go and quick.go limit the
 //     work.
 //

@@ -4,7 +4,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // The function ahead() reads reports after the query's date, and is missing beyond the last day for
@@ -42,22 +41,8 @@ func NewestDay(t *model.Table) int64 {
 	newest := protocol.MinTime
 	for i := range t.ChunkCount() {
 		if c := t.Chunk(i); c != nil {
-			newest = max(newest, newestDate(c))
+			newest = max(newest, chunkDatesOf(c).newest)
 		}
 	}
 	return pit.DayOf(newest)
-}
-
-// newestDate returns the date of the newest report in a chunk, which is cached with its views.
-func newestDate(c *model.Chunk) int64 {
-	cached := &viewsOf(c).newest
-	if date := cached.Load(); date != nil {
-		return *date
-	}
-	newest := int64(series.NoDate)
-	for row := range model.ChunkRows {
-		newest = max(newest, c.Date(row))
-	}
-	cached.Store(&newest)
-	return newest
 }

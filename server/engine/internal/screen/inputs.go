@@ -29,10 +29,23 @@ import (
 // inputTable is a table that a derived column reads.
 type inputTable struct {
 	*model.Table
-	// newest is set if the column reads the newest report, so that ticks change the column.
-	// Otherwise the column depends only on the history version, which every write but a tick
-	// raises.
-	newest bool
+	// lastTick is the log index of the last tick that may have changed the column. It is 0 if the
+	// column reads no newest report, or only indicators that have had no tick. The column then
+	// depends only on the history version, which every write but a tick raises.
+	lastTick uint64
+}
+
+// inputTableOf describes how a derived column with the given inputs reads a table.
+func inputTableOf(t *pit.Table, inputs *expr.Inputs) inputTable {
+	in := inputTable{Table: t.Base}
+	if slices.Contains(inputs.Newest, t.Slot) {
+		for _, c := range inputs.Columns {
+			if c.Table == t.Slot {
+				in.lastTick = max(in.lastTick, t.Base.LastTickOf(c.Column))
+			}
+		}
+	}
+	return in
 }
 
 // resolveInputs works out what a derived column of a table depends on. It sets use.tables,
@@ -47,13 +60,13 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 	// A column of an expression is live unless one of the checks below finds otherwise.
 	use.live = inputs != nil
 	if inputs == nil {
-		cl.inputTables = append(cl.inputTables, inputTable{Table: table.Base, newest: true})
+		cl.inputTables = append(cl.inputTables, inputTable{Table: table.Base, lastTick: table.Base.LastTick()})
 	} else {
 		var slotBuffer [8]int
 		slots, adjusted := cl.appendTables(slotBuffer[:0], inputs)
 		for i, slot := range slots {
 			t := cl.reader.Table(slot)
-			cl.inputTables = append(cl.inputTables, inputTable{Table: t.Base, newest: slices.Contains(inputs.Newest, slot)})
+			cl.inputTables = append(cl.inputTables, inputTableOf(t, inputs))
 			// Without "at", only reports of the future are cut off, and the column still follows
 			// the newest data.
 			seesAllDates := t.From == series.Earliest && (t.To == series.Latest || !cl.reader.At().Given) && !t.Filter.HasKnown
@@ -175,17 +188,14 @@ type inputState struct {
 
 var presenceSeed = maphash.MakeSeed()
 
-// version returns the index of the last write to a chunk that affects the column, or 0 if the table
-// has no such chunk.
+// version returns a log index after which no write has changed the column in a chunk, or 0 if the
+// table has no such chunk. Every write that does change the column raises the result.
 func (i inputTable) version(chunk int) uint64 {
-	switch c := i.Chunk(chunk); {
-	case c == nil:
+	c := i.Chunk(chunk)
+	if c == nil {
 		return 0
-	case i.newest:
-		return c.Version()
-	default:
-		return c.HistoryVersion()
 	}
+	return min(c.Version(), max(c.HistoryVersion(), i.lastTick))
 }
 
 // state returns the current state of the column's inputs in a chunk.
@@ -198,7 +208,7 @@ func (d *derivedUse) state(chunk int) inputState {
 		var rows expr.Bits
 		if c := t.Chunk(chunk); c != nil {
 			s.version = max(s.version, t.version(chunk))
-			rows = *reportedRows(c)
+			rows = *c.Reported()
 		}
 		// Chain the hash so far with the rows that have a series in this table.
 		s.present = maphash.Comparable(presenceSeed, struct {
@@ -214,7 +224,7 @@ func (d *derivedUse) state(chunk int) inputState {
 func (d *derivedUse) addChanged(rows expr.Bits, chunk int, sinceVersion uint64) expr.Bits {
 	for _, t := range d.tables {
 		if t.version(chunk) > sinceVersion {
-			t.Chunk(chunk).AddChanged((*[model.ChunkRows / 64]uint64)(&rows), sinceVersion, t.newest)
+			rows = rows.Or(t.Chunk(chunk).ChangedSince(sinceVersion, t.lastTick > sinceVersion))
 		}
 	}
 	return rows

@@ -34,6 +34,9 @@ type subjectBlock struct {
 	// live is set if the block computes a derived column that follows the newest data; see
 	// derivedUse.live.
 	live bool
+	// ofChanged is set if the block is a block of changed subjects (changedblock.go), or computes a
+	// column for such a block.
+	ofChanged bool
 
 	// needed holds the rows whose values the program still uses. See Need.
 	needed expr.Bits
@@ -129,7 +132,7 @@ func (s *subjectBlock) keepReportedInChunk(t *model.Table) {
 		return
 	}
 	if c := t.Chunk(s.Chunk); c != nil {
-		s.Keep(reportedRows(c))
+		s.Keep(c.Reported())
 	} else {
 		s.Members = expr.Bits{}
 	}
@@ -189,7 +192,7 @@ func (s *subjectBlock) Numbers(place expr.Place, column int, dst []float64) []fl
 		// shared with the cache, so change a copy.
 		copy(dst, values)
 		if c := table.Shown.Chunk(s.Chunk); c != nil {
-			keepOnlyRows(reportedRows(c), dst)
+			keepOnlyRows(c.Reported(), dst)
 		}
 		return s.dropOld(table, dst, &place, dst)
 	case table.Shown == nil && s.readsPageOfChunks() && !place.Other:
@@ -231,14 +234,18 @@ const adjustedID = "per share"
 // adjustedNumbers returns a column that is adjusted for stock splits. The adjusted values of the
 // current reports are cached, because finding the splits takes a scan for each subject.
 func (s *subjectBlock) adjustedNumbers(place expr.Place, column int, dst []float64) []float64 {
+	u := s.universe
+	table := u.reader.Table(place.Table)
+	if s.ofChanged && place == (expr.Place{Table: place.Table}) {
+		// Adjusting a few current values is cheaper than copying the views of their chunks.
+		return s.AdjustedCurrent(table, column, dst)
+	}
 	// Read without the cache in two cases. An earlier report is never cached. A block that is
 	// computing another derived column needs the values only once, unless that column is live, and
 	// so is recomputed after writes.
 	if place.Earlier != 0 || s.deriving && !s.live {
 		return s.Block.Numbers(place, column, dst)
 	}
-	u := s.universe
-	table := u.reader.Table(place.Table)
 	id := derivedID{id: adjustedID, column: column}
 	inputs := expr.Inputs{
 		Tables:  []int{place.Table},
@@ -248,7 +255,7 @@ func (s *subjectBlock) adjustedNumbers(place expr.Place, column int, dst []float
 	// If some rows are not cached yet, lookupDerived returns a block of those rows to compute.
 	values, pending := s.lookupDerived(table, id, &inputs, dst)
 	if pending != nil {
-		values = s.StoreDerived(pending.AdjustedCurrent(table, column, s.derivation.values[:s.Len]))
+		values = s.StoreDerived(pending.AdjustedCurrent(table, column, s.derivation.values[:pending.Len]))
 	}
 	// The column cannot be cached.
 	if values == nil {
@@ -315,13 +322,13 @@ const headsID = "heads"
 // of a chunk's column does not.
 func (s *subjectBlock) shownHeads(table *pit.Table, attribute expr.Attribute, dst []float64) []float64 {
 	seesNewest := table.Shown == table.Base
-	if !seesNewest || !s.readsChunk() || s.deriving || !s.universe.dates.caches() {
+	if !seesNewest || !s.readsChunk() || s.deriving && !s.live || !s.universe.dates.caches() {
 		return nil
 	}
 	id := derivedID{id: headsID, column: attributeColumn(attribute)}
 	values, pending := s.lookupDerived(table, id, &expr.Inputs{Tables: []int{table.Slot}}, dst)
 	if pending != nil {
-		values = s.StoreDerived(pending.Heads(table.Slot, attribute, s.derivation.values[:]))
+		values = s.StoreDerived(pending.Heads(table.Slot, attribute, s.derivation.values[:pending.Len]))
 	}
 	return values
 }

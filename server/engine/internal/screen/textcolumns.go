@@ -3,7 +3,6 @@ package screen
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
@@ -14,7 +13,8 @@ import (
 // A view holds today's attributes of all subjects of its chunk, whichever tables they report in,
 // and even if they are hidden, so that all queries can share it. The view is valid while the chunk
 // has the same AttributeVersion. That version changes when attributes are written, and also when a
-// change that was dated in advance takes effect.
+// change that was dated in advance takes effect. It serves other days too, unless a subject of the
+// chunk has dated versions that differ in these texts.
 
 // textLookup finds the cached columns of texts for one query.
 type textLookup struct {
@@ -78,11 +78,6 @@ func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 		// A negative chunk stands for a list of subjects, but only whole chunks are cached.
 		return nil
 	}
-	if t.reader.PastAttributes() && rt.HasTimelines(chunk) {
-		// The cache has today's attributes. HasTimelines says that a subject of this chunk may have
-		// dated versions of its attributes, so they may have been different on the query's day.
-		return nil
-	}
 	column := t.column(key)
 	if column == nil {
 		return nil
@@ -94,7 +89,7 @@ func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 		// Mark the view as used. The result of use is for views of numbers, and is ignored here.
 		cached.use()
 		t.cache.switches.NoteUse(caches.Texts)
-		return cached.texts
+		return t.onQueryDay(cached)
 	}
 	if cached != nil && cached.version > version {
 		// The view belongs to a newer root, and must not be replaced by older texts.
@@ -103,23 +98,19 @@ func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 	if !t.budget.Spend(textViewCharge) {
 		return nil
 	}
-	view := &columnView{slot: pointer, version: version, texts: t.read(chunk, key)}
+	view := &columnView{slot: pointer, version: version, texts: t.reader.TodaysTexts(chunk, key), dated: pit.TextsVary(rt, chunk, key)}
 	// Mark the view as used, so that it is not the first to be evicted.
 	view.use()
 	t.cache.publish(view, cached)
-	return view.texts
+	return t.onQueryDay(view)
 }
 
-// read builds the column of texts for all existing subjects of a chunk.
-func (t *textLookup) read(chunk int, key expr.TextKey) *expr.TextColumn {
-	var block pit.Block
-	block.Begin(t.reader, chunk, nil)
-	for row := range model.ChunkRows {
-		if t.reader.Root.LookupSubject(block.Number(row)) != nil {
-			block.Members.Set(row)
-		}
+// onQueryDay returns the texts of a view, or nil if they may have been different on the query's day.
+func (t *textLookup) onQueryDay(view *columnView) *expr.TextColumn {
+	if view.dated && t.reader.PastAttributes() {
+		return nil
 	}
-	return expr.NewTextColumn(key, &block)
+	return view.texts
 }
 
 // TextColumn implements expr.TextSource. It returns the cached texts of the block, or nil if the
@@ -134,10 +125,10 @@ func (s *subjectBlock) TextColumn(key expr.TextKey) *expr.TextColumn {
 }
 
 // SpendTexts implements expr.TextSource. It charges a quick screen for n texts that were processed
-// one at a time. It charges only for chunks, because checkQuick has already counted the texts of a
-// list.
+// one at a time. It charges only for chunks and their changed subjects, because checkQuick has
+// already counted the texts of a list.
 func (s *subjectBlock) SpendTexts(n int) {
-	if s.readsChunk() && !s.hasNoMembers() {
+	if s.ofChanged || s.readsChunk() && !s.hasNoMembers() {
 		s.universe.budget.spendTexts(n)
 	}
 }

@@ -1,6 +1,7 @@
 package series
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
@@ -32,6 +33,19 @@ func (s *Series) withNewest(put *Put, stamp protocol.Stamp) *Series {
 
 // NewestValues returns the number of values of the newest report that are not missing.
 func (s *Series) NewestValues() int { return s.present(0, 1) }
+
+// ChangedColumns iterates over the columns in which the newest reports of two series differ. The
+// series must share their history (SharesHistory).
+func (s *Series) ChangedColumns(old *Series) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		before, after := old.row(0), s.row(0)
+		for i, column := range s.shape.Columns() {
+			if before[i] != after[i] && !yield(int(column)) {
+				return
+			}
+		}
+	}
+}
 
 // maxPrefetchedLines bounds the cache lines that PrefetchHeads requests of one head. The processor
 // detects a longer sequential read by itself.
