@@ -219,13 +219,13 @@ func (l *Lists) AppendTo(dst []byte) []byte {
 	return out
 }
 
-// appendPage appends the page from the chunks of its table. Where the values are distant it encodes
-// the keys while they are on their way.
+// appendPage appends the page from the chunks of its table. It encodes the keys while the
+// prefetched values arrive. That pays in a small table too, whose rows the kernel's work for the
+// sockets evicts from the nearest caches.
 func (l *Lists) appendPage(dst []byte) []byte {
 	v, numbers, rows := l.view, l.numbers, len(l.numbers)
 	var found [model.RowBatch]*uint64
 	var missing, some [protocol.MaxPageColumns]uint64
-	distant := l.table.Distant()
 	l.root.PrefetchKeys(numbers)
 	dst, values := protocol.AppendPage(dst, l.with, rows, len(v.columns))
 	for from, n := 0, 0; from < rows; from += n {
@@ -233,20 +233,16 @@ func (l *Lists) appendPage(dst []byte) []byte {
 		if s, n = l.table.Rows(numbers[from:], &found); s != v.shape {
 			v.shape, v.places = s, placesOf(s, v.columns, v.places[:0])
 		}
-		if distant {
-			if prefetchRows(found[:n], s.RowStride(), v.places); from == 0 {
-				l.keys = l.appendKeys(l.keys[:0])
-			}
+		prefetchRows(found[:n], s.RowStride(), v.places)
+		if from == 0 {
+			l.keys = l.appendKeys(l.keys[:0])
 		}
 		writeRows(values[8*from:], rows, found[:n], v.places, &some)
 		for c := range v.places {
 			missing[c] |= some[c] << from
 		}
 	}
-	if dst = protocol.AppendMissing(dst, rows, missing[:len(v.columns)]); distant {
-		return append(dst, l.keys...)
-	}
-	return l.appendKeys(dst)
+	return append(protocol.AppendMissing(dst, rows, missing[:len(v.columns)]), l.keys...)
 }
 
 // keysCached reports whether the keys of the page are read from the row cache. Those of a small

@@ -228,8 +228,17 @@ func (t *Table) findCoded(numbers []uint32, keys []string, below uint32, full fu
 	if len(t.slots) > 2*nearKeys { // half of them are in use at most
 		prefetch.Indexed(unsafe.Pointer(&refs[0]), unsafe.Sizeof(refs[0]), places)
 	}
-	for i, at := range places {
-		ref := refs[at].Load()
+	// Nearly always every key has a number, and this loop, which has no call, finds them all.
+	for _, at := range places {
+		number := refs[at].Load() - 1 // The ref 0 wraps around.
+		if number >= below {
+			break
+		}
+		places[found] = number
+		found++
+	}
+	for i := found; i < len(places); i++ {
+		ref := refs[places[i]].Load()
 		if ref == 0 {
 			number, ok := t.Find(keys[i], full)
 			if !ok {
