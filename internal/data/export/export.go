@@ -115,7 +115,7 @@ func (o *Options) pageValues() int {
 	return int(min(max(o.PageBytes/valueBytes, leastValues), wantedValues))
 }
 
-// Open begins an export. It looks at all subjects once, for the columns that their attributes need.
+// Open begins an export. It looks at its subjects once, for the columns that their attributes need.
 func Open(ctx context.Context, r Reader, o Options) (*Export, error) {
 	e := &Export{reader: r, o: o, size: firstSize}
 	if o.pageValues() < wantedValues { // It is not known yet how many reports a subject has.

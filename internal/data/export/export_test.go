@@ -21,10 +21,13 @@ import (
 type limited struct {
 	*oracle.Model
 	most, refused, largest int
+	listed                 int // This counts the subjects of all listings.
 }
 
 func (l *limited) Subjects(_ context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
-	return l.Model.Subjects(q, list)
+	err := l.Model.Subjects(q, list)
+	l.listed += len(list.Subjects)
+	return err
 }
 
 func (l *limited) Query(_ context.Context, q protocol.Query, r *protocol.Result) error {
@@ -180,5 +183,30 @@ func TestPagesKeepToTheirMemory(t *testing.T) {
 	got, longest, _ := all(t, reader, export.Options{Table: table, PageBytes: 512 << 10})
 	if !slices.Equal(got, want) || longest != 2000 || unbounded <= longest {
 		t.Errorf("%d lines of %d; the longest page has %d rows, and %d without a bound", len(got), len(want), longest, unbounded)
+	}
+}
+
+func TestAnExportOfFewSubjectsDoesNotListAll(t *testing.T) {
+	m, table := model(t)
+	for _, c := range []struct {
+		keys      []string
+		maxListed int
+	}{
+		{[]string{"s:00"}, 16},
+		{[]string{"s:37"}, 16},
+		{[]string{"s:59", "s:03", "s:03"}, 26},
+		{[]string{"s:09", "s:15", "s:16", "s:47", "s:48"}, 60}, // s:15 and s:47 end a page.
+	} {
+		reader := &limited{Model: m, most: 10_000}
+		e, err := export.Open(t.Context(), reader, export.Options{Table: table, Subjects: c.keys})
+		for err == nil {
+			_, err = e.Next(t.Context())
+		}
+		if !errors.Is(err, io.EOF) {
+			t.Fatalf("%v: %v", c.keys, err)
+		}
+		if want := len(slices.Compact(c.keys)); e.Subjects != want || reader.listed > c.maxListed {
+			t.Errorf("%v: exported %d subjects and listed %d, want %d and at most %d", c.keys, e.Subjects, reader.listed, want, c.maxListed)
+		}
 	}
 }

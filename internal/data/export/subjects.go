@@ -6,10 +6,15 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
+
+// firstChosenPage is the number of subjects that the search for Options.Subjects lists first. Each
+// further page is twice as long.
+const firstChosenPage = 16
 
 // layout lists the subjects and returns which columns they need. It keeps those of Options.Subjects
 // and refuses unknown ones.
@@ -26,11 +31,16 @@ func (e *Export) layout(ctx context.Context) (l dataframe.Layout, err error) {
 			kinds[tag.Kind] = true
 		}
 	}
-	for !e.listed {
-		list, err := e.list(ctx, protocol.MaxLimit)
+	sortedKeys, limit := slices.Sorted(maps.Keys(wanted)), protocol.MaxLimit
+	if e.chosen != nil {
+		limit = firstChosenPage
+	}
+	for !e.listed && (e.chosen == nil || e.skipToNext(sortedKeys)) {
+		list, err := e.list(ctx, limit)
 		if err != nil {
 			return l, err
 		}
+		limit = min(2*limit, protocol.MaxLimit)
 		if e.chosen != nil {
 			list = choose(list, wanted)
 			e.chosen.Subjects = append(e.chosen.Subjects, list.Subjects...)
@@ -58,6 +68,23 @@ func (e *Export) layout(ctx context.Context) (l dataframe.Layout, err error) {
 	}
 	l.Kinds = slices.Sorted(maps.Keys(kinds))
 	return l, nil
+}
+
+// skipToNext moves the listing forward to just before the first of some sorted keys that it has not
+// passed, so that an export of a few subjects does not list the whole market. It reports whether
+// such a key remains.
+func (e *Export) skipToNext(keys []string) bool {
+	next, isLastListed := slices.BinarySearch(keys, e.after)
+	if isLastListed {
+		next++
+	}
+	if next == len(keys) {
+		return false
+	}
+	// A listing begins after a text, and a prefix of the key sorts shortly before it.
+	_, lastRune := utf8.DecodeLastRuneInString(keys[next])
+	e.after = max(e.after, keys[next][:len(keys[next])-lastRune])
+	return true
 }
 
 // replaceFormerKeys replaces the missing keys in Options.Subjects by the current keys of their
