@@ -134,8 +134,8 @@ func (d *dayNode) checkResponse(ctx context.Context, peer *shell, r dayRequest) 
 	return nil
 }
 
-// exportScreener writes the rows of all stocks of the screener as a JSON list. They have the columns
-// that the screener shows or filters by.
+// exportScreener writes the rows of all stocks of the screener as a JSON list. They have the
+// columns that the screener shows or filters by.
 func (d *dayNode) exportScreener(ctx context.Context, file string) error {
 	columns := slices.Clone(screenerColumns)
 	for _, f := range dayFilters {
