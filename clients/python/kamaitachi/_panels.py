@@ -11,9 +11,10 @@ from . import _frames, _watch_task, _watch_thread
 from ._asked import Columns, Names, columns_of
 from ._calls import Attempt, Call, Patience, Request
 from ._common import Shared
+from ._distinct import Distinct, distinct
 from ._market import Market, after_market, eastern_midnights, in_market, stores_instants
 from ._messages import PANEL, PANEL_BATCH
-from ._msgpack import pack
+from ._msgpack import array_of, pack
 from ._notices import marked, warn
 from ._panel_table import Panel
 from ._params import Params
@@ -105,31 +106,37 @@ def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[int], List[Re
     columns = dict(_frames._named_columns(rows))
     if not all(name in columns for name in on):
         raise ValueError(f"rows has the columns {list(columns)}, not {list(on)}: name those of the subject and the time with on")
-    subjects, times = (_frames._values(name, columns[name]) for name in on)
+    subjects, times = (distinct(name, columns[name]) for name in on)
     if len(subjects) > _MAX_ROWS:
         raise ValueError(f"the join is too large: it has {len(subjects):,} rows, and at most {_MAX_ROWS:,} are allowed; split it")
     if not 0 < len(subjects) == len(times):
         raise ValueError(f"rows has {len(subjects)} subjects and {len(times)} times: want as many of each, from 1 to {_MAX_ROWS:,}")
-    for subject in set(subjects):
-        if not isinstance(subject, str) or not subject:
-            raise ValueError(f"the subject of row {subjects.index(subject)} is {subject!r}: want its key as a string")
-    read = list(map(reader(), times))
-    if None in read:
-        raise ValueError(f"row {read.index(None)} has no time")
-    distinct = [time for time in dict.fromkeys(read) if time]
+    if (row := subjects.find(lambda subject: not isinstance(subject, str) or not subject)) is not None:
+        raise ValueError(f"the subject of row {row} is {subjects[row]!r}: want its key as a string")
+    read = reader()
+    readings = {key: read(given) for key, given in times.values.items()}
+    if (row := Distinct(times.keys, readings).find(lambda time: time is None)) is not None:
+        raise ValueError(f"row {row} has no time")
+    written = [time for time in dict.fromkeys(readings.values()) if time]
     # Among times of day, a midnight is one more such time, and must not see the day that follows it.
-    intraday = any(time.timed for time in distinct)
-    seconds = [
-        time_of_day(time.midnight) if time.timed or (intraday and _has_clock(given)) else time.day + DAY - 1
-        for time, given in zip(read, times)
+    intraday = any(time.timed for time in written)
+    seconds = {
+        key: time_of_day(time.midnight) if time.timed or (intraday and _has_clock(times.values[key])) else time.day + DAY - 1
+        for key, time in readings.items()
         if time
-    ]
-    return subjects, seconds, distinct
+    }
+    return list(subjects), list(Distinct(times.keys, seconds)), written
 
 
 def _has_clock(time: Any) -> bool:
     """Reports whether a time was given with a time of day, which may be midnight."""
     return (":" in time or (time.isdigit() and len(time) > len("20231231"))) if isinstance(time, str) else type(time) is not dt.date
+
+
+def _pack_each(values: List[Any]) -> List[bytes]:
+    """Returns the packed form of each value. A join repeats few values, and each is packed once."""
+    packed = {value: pack(value) for value in set(values)}
+    return list(map(packed.__getitem__, values))
 
 
 class Stream(Subscriber):
@@ -147,7 +154,9 @@ class Stream(Subscriber):
         wire = PANEL.write({**self._fields, "row_subjects": (), "row_times": (), "total_rows": len(subjects)})
         longest = max((len(key.encode()) for key in set(subjects)), default=0)
         step = max(1, (self._session.welcome["max_request"] - len(pack(wire)) - _PER_FRAME) // (longest + _PER_ROW))
-        parts = [[*wire[:-3], subjects[at : at + step], times[at : at + step], wire[-1]] for at in range(0, len(subjects), step)] or [wire]
+        packed = [_pack_each(subjects), _pack_each(times)]
+        parts = [[*wire[:-3], *(array_of(column[at : at + step]) for column in packed), wire[-1]] for at in range(0, len(subjects), step)]
+        parts = parts or [wire]
         frames = [self._session.request(call.number, pack(part), 0, call.demands, continues=i > 0) for i, part in enumerate(parts)]
         return (yield from self._receive(b"".join(frames), self._silence, math.inf))
 

@@ -94,6 +94,12 @@ class Panels(unittest.TestCase):
         with self.assertRaises(BadRequestError):
             self.panel("x = close +")
 
+    def test_a_bad_row_of_a_join_is_named_among_repeated_rows(self):
+        good = [("a", DAYS[0])] * 3
+        for bad, message in ((("a", None), "row 3 has no time"), (("", DAYS[0]), "row 3 is ''"), ((["a"], DAYS[0]), r"row 3 is \['a'\]")):
+            with self.subTest(message), self.assertRaisesRegex(ValueError, message):
+                self.panel(rows=[*good, bad, *good, bad])
+
     def test_a_lost_node_is_an_error(self):
         node = node_with_prices()
         self.addCleanup(node.stop)
