@@ -155,7 +155,10 @@ func (b *Block) shownMembers(slot int) (rows expr.Bits) {
 
 // KeepReportedSince removes the members whose current report in a table is dated before a day, or
 // who have none. The table must have no shortcut in Shown.
-func (b *Block) KeepReportedSince(slot int, day int64) {
+func (b *Block) KeepReportedSince(slot int, day int64) { b.Members = b.ReportedSince(slot, day) }
+
+// ReportedSince returns the members that KeepReportedSince would keep.
+func (b *Block) ReportedSince(slot int, day int64) expr.Bits {
 	current := b.Current(slot)
 	first := day * protocol.SecondsPerDay
 	var since expr.Bits
@@ -167,7 +170,7 @@ func (b *Block) KeepReportedSince(slot int, day int64) {
 			since.Set(i)
 		}
 	}
-	b.Keep(&since)
+	return b.Members.And(since)
 }
 
 // Numbers fills dst with the values of an indicator at a place, adjusted for splits. It does not

@@ -213,14 +213,19 @@ func (s *subjectBlock) readsPageOfChunks() bool {
 
 // Positions implements expr.Source. It returns the position of each row's report in its series. If
 // the caller only needs to know whether a report exists, any number will do. Positions then returns
-// the report days, which need no search in the series.
+// the report days, or 0, which need no search in the series.
 func (s *subjectBlock) Positions(place expr.Place, dst []float64) []float64 {
 	if !place.Exists {
 		return s.Block.Positions(place, dst)
 	}
 	table := s.universe.reader.Table(place.Table)
-	days := s.headsOf(table, expr.ReportDate, dst)[:len(dst)]
 	firstDay, limited := s.universe.reader.FirstDayAt(&place)
+	if limited && s.tryDirectRead(table) {
+		// The time index compares the dates without reading the reports.
+		clear(dst)
+		return keepOnlyRows(new(s.ReportedSince(table.Slot, firstDay)), dst)
+	}
+	days := s.headsOf(table, expr.ReportDate, dst)[:len(dst)]
 	if !limited {
 		return days
 	}

@@ -164,6 +164,27 @@ func (m *month) day(row int, upTo uint32) int64 {
 	return int64(m.lastEarlier[row])
 }
 
+// since returns the rows for which the method day returns at least firstDay.
+func (m *month) since(firstDay int64, upTo uint32) (rows expr.Bits) {
+	// Each of the late days is enough by itself, and nearly every subject has one of them.
+	late := upTo >> max(firstDay-m.first, 0) << max(firstDay-m.first, 0)
+	for word := range rows {
+		var recent uint64
+		for _, days := range (*[64]uint32)(m.days[64*word:]) {
+			recent = recent>>1 | -uint64(days&late)&(1<<63)
+		}
+		rows[word] = recent
+	}
+	if firstDay < m.first {
+		for row := range new(m.begun.AndNot(rows)).Rows {
+			if int64(m.lastEarlier[row]) >= firstDay {
+				rows.Set(row)
+			}
+		}
+	}
+	return rows
+}
+
 // position returns the position of that report in the series of a chunk.
 func (m *month) position(c *model.Chunk, row int, upTo uint32) int {
 	return int(c.Summary(row).Reports) - int(m.earlier[row]) - bits.OnesCount32(m.days[row]&upTo)

@@ -185,9 +185,7 @@ func (s *Section) Position(row int) int {
 // Since returns the rows of Reported whose current report is not dated before a day.
 func (s *Section) Since(day int64) (rows expr.Bits) {
 	if s.month != nil {
-		var days [model.ChunkRows]float64
-		s.Days(days[:])
-		return expr.AtLeast(days[:], float64(day))
+		return s.Reported.And(s.month.since(day, s.upTo))
 	}
 	date, dates := day*protocol.SecondsPerDay, s.order.dates
 	k := sort.Search(len(dates), func(k int) bool { return dates[k].date >= date })
