@@ -152,7 +152,7 @@ func costOfScreen(e nodeEngine, q *protocol.Screen, limit int) int {
 	if q.Topic != "" {
 		members = e.TopicSize(q.Topic)
 	}
-	if members == 0 || q.Notices && members > maxAudited {
+	if members == 0 || q.Saved != "" || q.Notices && members > maxAudited {
 		return forWorkers
 	}
 	length := len(q.Where)
@@ -170,6 +170,18 @@ func costOfScreen(e nodeEngine, q *protocol.Screen, limit int) int {
 	}
 	rows := min(protocol.PageRows(limit, q.Named()), members)
 	return baseCost + scanCost + len(q.Params) + members*length/bytesPerCost + rows*(4+len(q.Columns))/valuesPerCost
+}
+
+// sheetCost is the usual cost of reading the sheet of a saved screen.
+const sheetCost = 1_000
+
+// costOnLoop returns the cost of a request on an event loop, given its estimate. There the engine
+// serves a saved screen only from its sheet, and bounds that work itself.
+func costOnLoop(m protocol.Message, estimate int) int {
+	if q, ok := m.(*protocol.Screen); ok && q.Saved != "" {
+		return sheetCost
+	}
+	return estimate
 }
 
 func costSubjects(_ nodeEngine, _ *scratch, m protocol.Message) int {

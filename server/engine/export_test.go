@@ -16,6 +16,7 @@ func (e *Engine) IndexAll() { e.derived.BuildEagerly() }
 func (e *Engine) ScreenChunks() {
 	e.screens.AlwaysUseChunks()
 	e.screens.AlwaysAdmitResults()
+	e.screens.AlwaysFillSheets()
 	e.screens.AlwaysUpdateLivePages()
 	rnd := rand.New(rand.NewPCG(1, 2))
 	e.screens.TimeIndex().DropOnLookup(func() bool { return rnd.IntN(100) == 0 })

@@ -117,6 +117,9 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *scatter.Job) error {
 		}
 		return err
 	case *protocol.ScreenResult, *protocol.Explanation, *protocol.GroupList, *protocol.PanelBatch:
+		if served, err := r.fromSheet(rt, sc, j); served || err != nil {
+			return err
+		}
 		asked, err := fillSaved(rt, sc, r.message.(protocol.Screening))
 		if err != nil {
 			return err

@@ -50,6 +50,8 @@ const (
 	// Programs are the compiled screens and units, with the usages for their notices.
 	Programs
 	Linking
+	// Sheets are stored among the derived columns, and are off without them.
+	Sheets
 	DayPasses
 	Sweeps
 	LivePages
@@ -73,8 +75,8 @@ var names = [...]string{
 	"chunks", "stored columns", "derived columns", "texts", "group numbers", "facts", "aggregates",
 	"summaries", "time index", "months", "indexed results", "sorted indexes", "rank columns",
 	"row caches", "as-of views", "formula views", "past members", "key sets", "owned sets", "programs",
-	"linking", "day passes", "sweeps", "live pages", "diagnoses", "newest days", "censuses",
-	"list orders", "direct path", "search index", "replies",
+	"linking", "sheets", "day passes", "sweeps", "live pages", "diagnoses", "newest days",
+	"censuses", "list orders", "direct path", "search index", "replies",
 }
 
 // Members yields each member as a set of its own.

@@ -150,3 +150,15 @@ func (t *Tree) addFilter(f *ColumnFilter) *node {
 	}
 	return n
 }
+
+// InRange returns the rows of a block whose numbers or dates pass a RangeFilter.
+func (f *Filter) InRange(values []float64) Bits {
+	switch f.test {
+	case opAtLeast:
+		return AtLeast(values, f.operands[0].Number)
+	case opAtMost:
+		return AtMost(values, f.operands[0].Number)
+	}
+	notBelow := AtLeast(values, f.operands[0].Number)
+	return notBelow.And(AtMost(values, f.operands[1].Number))
+}

@@ -99,14 +99,57 @@ func NewTextColumn(key TextKey, source interface {
 		}
 	}
 	t.buildIndex()
-	t.bytes += int(unsafe.Sizeof(*t)) + stringBytes*(len(t.texts)+cap(t.distinct)) + len(t.rows)*int(unsafe.Sizeof(Bits{}))
 	return t
+}
+
+// TextColumn returns the values of an item of type Text or Set in a full block. Unlike the other
+// results, it stays valid. It is the cached column of the source, if the item is nothing else.
+func (r *Results) TextColumn(item int) *TextColumn {
+	f, register := r.register(item)
+	isText := r.machine.program.types[item] == Text
+	for _, cached := range f.columns {
+		switch {
+		case cached == nil:
+		case isText && cached.texts != nil && &cached.texts[0] == &f.texts[register][0],
+			!isText && cached.sets == f.sets[register]:
+			return cached
+		}
+	}
+	t := new(TextColumn)
+	if isText {
+		t.texts = slices.Clone(r.Texts(item))
+	} else {
+		t.sets = new(*r.Sets(item))
+		t.sets.texts = slices.Clone(t.sets.texts)
+		t.bytes = int(unsafe.Sizeof(Sets{})) + stringBytes*cap(t.sets.texts)
+	}
+	t.buildIndex()
+	for _, text := range t.distinct {
+		// The text may have been computed, as by the function lower.
+		t.bytes += len(text)
+	}
+	return t
+}
+
+// Texts returns the text of each row, in a column of single texts. The caller must not modify them.
+func (t *TextColumn) Texts() []string { return t.texts }
+
+// Sets returns the set of each row, in a column of sets. The caller must not modify them.
+func (t *TextColumn) Sets() *Sets { return t.sets }
+
+// In returns for each row whether it has any of some texts, as a SetFilter tests it.
+func (t *TextColumn) In(texts []string) Truth {
+	var rows Bits
+	for _, text := range texts {
+		rows = rows.Or(t.rowsOf(text))
+	}
+	return t.truth(rows)
 }
 
 // stringBytes is the size of a string header.
 const stringBytes = int(unsafe.Sizeof(""))
 
-// buildIndex builds the inverted index.
+// buildIndex builds the inverted index, and adds the memory of the column to t.bytes.
 func (t *TextColumn) buildIndex() {
 	byText := map[string]Bits{}
 	add := func(row int, text string) {
@@ -129,6 +172,7 @@ func (t *TextColumn) buildIndex() {
 	for i, text := range t.distinct {
 		t.rows[i] = byText[text]
 	}
+	t.bytes += int(unsafe.Sizeof(*t)) + stringBytes*(len(t.texts)+cap(t.distinct)) + len(t.rows)*int(unsafe.Sizeof(Bits{}))
 }
 
 // Bytes returns the memory of the column, without the texts that it shares with the subjects.

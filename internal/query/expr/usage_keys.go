@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"unique"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
@@ -28,6 +29,9 @@ type KeyUsage struct {
 	Tables []int
 	// Sources lists where a computed key can come from. It is nil for a literal key.
 	Sources []KeySource
+	// ID is equal in all queries of one catalog and table that have this call. It is set only if the
+	// call's whole path is inside formulas, whose text does not depend on the query.
+	ID unique.Handle[string]
 
 	// program computes the key.
 	program   *Program
@@ -219,6 +223,9 @@ func (k *keyFinder) walkOf(n *node, ctx keyContext) {
 		return
 	}
 	k.byID[id] = use
+	if !slices.ContainsFunc(inner.path, func(step keyPathCall) bool { return step.call.formulaTable == nil }) {
+		use.ID = unique.Make(id)
+	}
 	k.found = append(k.found, use)
 	// Point the compiler at a new program, which computes only the key.
 	k.program = &Program{passes: []*instructionList{new(instructionList)}}

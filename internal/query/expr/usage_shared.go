@@ -19,16 +19,22 @@ const maxSharedBytes = 16 << 10
 // key programs are too large. The result keeps references to the parsed texts, but not to the
 // constants.
 func ShareUsages(usages []Usage) *SharedUsages {
-	bytes := 0
-	for _, key := range usages[0].Keys {
-		if key.program != nil {
-			bytes += key.program.bytes
-		}
-	}
-	if bytes > maxSharedBytes {
+	if KeyProgramBytes(usages) > maxSharedBytes {
 		return nil
 	}
 	return &SharedUsages{usages: withConstants(usages, nil)}
+}
+
+// KeyProgramBytes returns the memory of the key programs in some usages.
+func KeyProgramBytes(usages []Usage) (bytes int) {
+	for i := range usages {
+		for _, key := range usages[i].Keys {
+			if key.program != nil {
+				bytes += key.program.bytes
+			}
+		}
+	}
+	return bytes
 }
 
 // With returns the usages for a query with the given constants, or nil if s is nil.

@@ -5,21 +5,8 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
-	"github.com/kamaitachi/kamaitachi/internal/query/override"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// Members returns a screen that has the universe of s, and lets every member pass. It keeps only
-// the columns and parameters that the option Among needs. s must be resolved.
-func Members(s *protocol.Screen) protocol.Screen {
-	members := *s
-	members.Where, members.Filters, members.Select, members.Only = "", nil, nil, nil
-	members.Sort, members.TopPer, members.TopPerFirst, members.TopPerSkips = nil, protocol.TopPer{}, false, 0
-	members.Offset, members.Limit, members.Notices = 0, protocol.All, false
-	members.Columns = neededColumns(&members)
-	members.Params = override.UsedParams(&members)
-	return members
-}
 
 // neededColumns returns the columns that the screen selects, filters by, or uses in another needed
 // expression, in their original order. It does not parse the expressions of the other columns. If

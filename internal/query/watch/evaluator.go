@@ -76,11 +76,8 @@ type followed struct {
 	delay   delay
 	pace    pace
 
-	// The saved screen of the query with its parameters filled in, and whether the catalog still
-	// has that screen. Only the job that has the feed uses them; nil = not resolved yet.
-	resolved protocol.Message
-	current  func() bool
-	memo     memo // It is about that screen.
+	// memo is used only by the job that has the feed.
+	memo memo
 }
 
 // NewEvaluator returns the source that runs queries on d, for one hub.

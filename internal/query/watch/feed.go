@@ -317,9 +317,5 @@ func (f *Feed) release(p *page) {
 
 // bytes returns the memory of the feed without its pages.
 func (f *Feed) bytes() int {
-	bytes := feedBytes + queryFactor*len(f.key.query) + listedBytes*len(listOf(f.query))
-	if q, ok := f.query.(*protocol.Screen); ok && q.Saved != "" {
-		bytes += savedBytes + len(q.Params)
-	}
-	return bytes
+	return feedBytes + queryFactor*len(f.key.query) + listedBytes*len(listOf(f.query))
 }

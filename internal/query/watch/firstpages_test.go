@@ -84,8 +84,7 @@ func TestAFirstPageThatFindsNoRoomIsRejectedAndALaterPageWaits(t *testing.T) {
 	})
 }
 
-// changingCatalog is a market whose catalog changes during each query. Its saved screen has the
-// limit of the first catalog, and from the second catalog on another limit.
+// changingCatalog is a market whose catalog changes during each query.
 type changingCatalog struct {
 	*market
 	version atomic.Int64
@@ -93,8 +92,7 @@ type changingCatalog struct {
 
 func (c *changingCatalog) Scope(protocol.Message) (*impact.Scope, error) {
 	version := c.version.Load()
-	return &impact.Scope{Query: &protocol.Screen{Limit: int(min(version, 1))},
-		Valid: func() bool { return c.version.Load() == version }, Staleness: c.staleness}, nil
+	return &impact.Scope{Query: new(protocol.Screen), Valid: func() bool { return c.version.Load() == version }, Staleness: c.staleness}, nil
 }
 
 func TestASavedScreenGetsItsPageWhileTheCatalogKeepsChanging(t *testing.T) {
@@ -111,8 +109,8 @@ func TestASavedScreenGetsItsPageWhileTheCatalogKeepsChanging(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, _, err := h.Open(ctx, Request{Watch: protocol.NewWatch(&protocol.Screen{Saved: "s"})})
-		if queries := c.version.Load(); err != nil || queries != 2 {
-			t.Errorf("%d queries, want one for each form of the screen: %v", queries, err)
+		if queries := c.version.Load(); err != nil || queries != 1 {
+			t.Errorf("%d queries, want one: %v", queries, err)
 		}
 	})
 }

@@ -190,38 +190,12 @@ func (r *runner) evaluate(ctx context.Context, j *job, scope *impact.Scope) (err
 	if len(j.feeds) > 1 {
 		return r.evaluateBatch(ctx, j.feeds, scope)
 	}
-	query, err := first.resolve()
-	if err != nil {
-		return err
+	// The node fills in a saved screen on the root that it reads, and may then use its sheet.
+	page, index, err := r.ownPage(ctx, first)
+	if err == nil {
+		r.publish(first, page, index)
 	}
-	page, index, err := r.ownPage(ctx, first, query)
-	if err != nil {
-		return err
-	}
-	if first.resolved != nil && (!scope.Valid() || !first.current()) {
-		// Most changes of the catalog leave the saved screen as it is. To repeat the query after
-		// each of them would give no page until they pause.
-		if now, err := first.resolve(); err != nil || keyOf(now) != keyOf(query) {
-			return errReplan
-		}
-	}
-	r.publish(first, page, index)
-	return nil
-}
-
-// resolve returns the query of a feed. It fills in a saved screen once for each catalog.
-func (f *followed) resolve() (protocol.Message, error) {
-	if q, ok := f.query.(*protocol.Screen); !ok || q.Saved == "" {
-		return f.query, nil
-	}
-	if f.resolved == nil || !f.current() {
-		scope, err := f.e.o.Tracker.Scope(f.query)
-		if err != nil {
-			return nil, err
-		}
-		f.resolved, f.current, f.memo = scope.Query, scope.Valid, memo{}
-	}
-	return f.resolved, nil
+	return err
 }
 
 func (r *runner) publish(f *followed, p *page, index uint64) {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // memo is what a node keeps of the last result of a feed's own query, so that the next result costs
@@ -15,8 +14,8 @@ type memo struct {
 }
 
 // ownPage runs the query of one feed, and returns its page and the index of that page.
-func (r *runner) ownPage(ctx context.Context, f *followed, query protocol.Message) (*page, uint64, error) {
-	result, err := r.query(ctx, query, &f.memo.Memo)
+func (r *runner) ownPage(ctx context.Context, f *followed) (*page, uint64, error) {
+	result, err := r.query(ctx, f.query, &f.memo.Memo)
 	if err != nil {
 		f.memo = memo{}
 		f.countMemo(0)

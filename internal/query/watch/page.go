@@ -28,7 +28,6 @@ type page struct {
 // Estimates of memory, in bytes.
 const (
 	feedBytes   = 1 << 10 // a feed with one watcher, without its query and its rows
-	savedBytes  = 640     // a saved screen that is filled in, whose texts belong to the catalog
 	queryFactor = 2       // a query is held as its key and decoded
 	listedBytes = 32      // a subject in a list, and its entry in the plan
 	memberBytes = 128     // a subject in a plan

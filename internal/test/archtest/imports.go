@@ -46,7 +46,7 @@ var limits = []limit{
 	{"server/engine/internal/screen", []string{"protocol", "server/engine/internal/rank", "server/engine/internal/model", "server/engine/internal/series",
 		"server/engine/internal/validate", "server/engine/internal/exchange", "server/engine/internal/partial", "internal/query/expr", "internal/query/running",
 		"server/engine/internal/buffers", "server/engine/internal/pit", "server/engine/internal/notices", "server/engine/internal/timeindex", "internal/query/delays",
-		"internal/query/override", "internal/query/caches", "server/engine/internal/asof"},
+		"internal/query/override", "internal/query/savedscreen", "internal/query/caches", "server/engine/internal/asof"},
 		"screens read data through a read-only view"},
 	{"server/engine/internal/notices", []string{"protocol", "server/engine/internal/asof", "server/engine/internal/model", "server/engine/internal/series",
 		"server/engine/internal/buffers", "server/engine/internal/partial", "server/engine/internal/pit", "internal/query/expr", "internal/query/delays"},

@@ -37,6 +37,7 @@ var changes = []change{
 	{"dated attributes", 2, (*market).describeFromADay},
 	{"a subject is hidden or shown", 1, (*market).hide},
 	{"the catalog", 1, (*market).changeCatalog},
+	{"the saved screens", 1, (*market).saveScreens},
 }
 
 // change generates a random change, and returns its name. A change that can be reverted usually is,

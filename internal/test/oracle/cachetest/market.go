@@ -98,6 +98,7 @@ func (m *market) open() {
 	}
 	m.define("finance", formulas["finance"]...)
 	m.define("px", formulas["px"]...)
+	m.saveScreens()
 	// The data of some markets ends weeks before today.
 	m.today.Add(oneOf[int64](m.rnd, 0, 0, 30))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"math/rand/v2"
+	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -79,6 +80,8 @@ type question struct {
 	adjusted       bool
 	notices        bool
 	combines       bool
+
+	customer customer
 }
 
 // option is a part of a question that can be drawn by itself.
@@ -89,7 +92,7 @@ type option struct {
 	draw   func(m *market, q *question)
 }
 
-var options = []option{
+var options = slices.Concat(customerOptions, []option{
 	{"table", 2, func(m *market, q *question) { q.table = m.someTable() }},
 	{"at", 10, func(m *market, q *question) { q.at = m.drawDate() }},
 	{"known_at", 5, func(m *market, q *question) { q.knownAt = m.drawKnowledge() }},
@@ -113,7 +116,7 @@ var options = []option{
 	{"limit", 1, func(m *market, q *question) { q.limit = oneOf(m.rnd, 20, protocol.All) }},
 	{"notices", 1, func(m *market, q *question) { q.notices = oneOf(m.rnd, false, true) }},
 	{"further sort keys", 1, func(m *market, q *question) { q.combines = rarely(m.rnd, true) }},
-}
+})
 
 // rarely returns one of the choices a quarter of the time, and otherwise the zero value.
 func rarely[T any](rnd *rand.Rand, choices ...T) (choice T) {

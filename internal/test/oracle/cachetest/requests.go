@@ -44,6 +44,7 @@ type kind struct {
 
 var kinds = []*kind{
 	{name: "screen", weight: 12, scope: SingleResponses, build: screen},
+	{name: "saved screen", weight: 10, scope: SingleResponses, build: savedScreen},
 	{name: "prepared screen", weight: 1, scope: SingleResponses, route: Prepared, build: screen},
 	{name: "watched screen", weight: 2, scope: SingleResponses, route: Watched, build: watchedScreen},
 	{name: "groups", weight: 1, scope: SingleResponses, build: groups},

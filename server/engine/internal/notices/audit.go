@@ -49,6 +49,7 @@ type Query struct {
 
 	Memo *Memo // of a panel or a backtest, and nil otherwise
 
+	Sheet  Sheet  // of a saved screen; may be nil
 	Chunks Chunks // may be nil
 	Cache  Cache
 	Cached bool // the query has read cached columns, so Cache.AppendCurrent pays
@@ -158,7 +159,16 @@ func (a *Audit) list(scope expr.Scope) []uint32 {
 			a.Subjects[scope] = pit.AppendRows(a.Subjects[scope], c.Chunk, c.Rows)
 		}
 	}
-	return a.Subjects[scope]
+	return a.affordable(a.Subjects[scope])
+}
+
+// affordable returns subjects whose reports a rule is about to read. If the query may not read so
+// many, it returns none, and the reader has an error.
+func (a *Audit) affordable(numbers []uint32) []uint32 {
+	if a.Sheet != nil && !a.Sheet.MayRead(len(numbers)) {
+		return nil
+	}
+	return numbers
 }
 
 // Current returns the current reports that the subjects of a scope have in a table. In a panel, a

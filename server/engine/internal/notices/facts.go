@@ -1,7 +1,6 @@
 package notices
 
 import (
-	"iter"
 	"math/bits"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
@@ -79,6 +78,12 @@ var (
 		}
 		return assumedFact.Of(t, c)
 	}}
+	rivalFact = &Fact{Name: "rival report type", Of: func(t *pit.Table, c pit.Current) float64 {
+		return oneIf(t, c, func(t *pit.Table, of series.Cursor, c pit.Current) bool {
+			_, ok := rivalOf(t, of, c.Type())
+			return ok
+		})
+	}}
 	alternatesFact = &Fact{Name: "alternating types", costly: true, allTypes: true, Of: func(t *pit.Table, c pit.Current) float64 {
 		if _, inSeries := t.Rules().Months(c.Type()); inSeries {
 			return 0
@@ -96,45 +101,56 @@ func oneIf(t *pit.Table, c pit.Current, test func(*pit.Table, series.Cursor, pit
 	return value
 }
 
-// hasFact reports whether facts may be called.
+// hasFact reports whether eachClass may be called.
 func (a *Audit) hasFact(t *pit.Table, f *Fact, scope expr.Scope) bool {
+	if a.Sheet != nil {
+		return !t.Empty && len(a.Rows[scope]) > 0
+	}
 	return a.Chunks != nil && len(a.Rows[scope]) > 0 && a.Chunks.HasFact(t, f)
 }
 
-// facts iterates over the chunks of a scope, with a fact of each row.
-func (a *Audit) facts(t *pit.Table, f *Fact, scope expr.Scope) iter.Seq2[ChunkRows, []float64] {
-	return func(yield func(ChunkRows, []float64) bool) {
+// eachClass calls visit with each value that a fact has in a scope, and with the subjects that have
+// this value, one chunk at a time.
+func (a *Audit) eachClass(t *pit.Table, f *Fact, scope expr.Scope, visit func(value float64, rows ChunkRows)) {
+	if a.Sheet == nil {
 		for _, rows := range a.Rows[scope] {
-			if values := a.Chunks.Fact(t, f, rows); values != nil && !yield(rows, values) {
-				return
-			}
+			eachValue(rows, a.Chunks.Fact(t, f, rows), visit)
+		}
+		return
+	}
+	classes := a.factClasses(t, f)
+	for i := range classes {
+		a.eachOf(&classes[i], scope, func(rows ChunkRows) { visit(classes[i].value, rows) })
+	}
+}
+
+// eachValue calls visit with each distinct value of some rows, and with the rows that have it. It
+// skips missing values. values may be nil.
+func eachValue(rows ChunkRows, values []float64, visit func(value float64, rows ChunkRows)) {
+	left := rows.and(expr.Present(values))
+	for word := range left.Rows {
+		for left.Rows[word] != 0 {
+			value := values[64*word+bits.TrailingZeros64(left.Rows[word])]
+			equal := left.and(expr.AtLeast(values, value)).and(expr.AtMost(values, value))
+			visit(value, equal)
+			left.Rows = left.Rows.AndNot(equal.Rows)
 		}
 	}
 }
 
 // tally adds the subjects of a scope to counts, by a fact that is an index of counts.
 func (a *Audit) tally(t *pit.Table, f *Fact, scope expr.Scope, counts []int) {
-	for rows, values := range a.facts(t, f, scope) {
-		left := rows.and(expr.Present(values))
-		for word := range left.Rows {
-			for left.Rows[word] != 0 {
-				value := values[64*word+bits.TrailingZeros64(left.Rows[word])]
-				equal := left.and(expr.AtLeast(values, value)).and(expr.AtMost(values, value))
-				counts[int(value)] += equal.count()
-				for i := range left.Rows {
-					left.Rows[i] &^= equal.Rows[i]
-				}
-			}
-		}
-	}
+	a.eachClass(t, f, scope, func(value float64, rows ChunkRows) { counts[int(value)] += rows.count() })
 }
 
 // having returns the subjects of a scope whose fact is 1.
-func (a *Audit) having(t *pit.Table, f *Fact, scope expr.Scope) (numbers []uint32) {
-	for rows, values := range a.facts(t, f, scope) {
-		numbers = pit.AppendRows(numbers, rows.Chunk, rows.Rows.And(expr.AtLeast(values, 1)))
-	}
-	return numbers
+func (a *Audit) having(t *pit.Table, f *Fact, scope expr.Scope) (subjects Class) {
+	a.eachClass(t, f, scope, func(value float64, rows ChunkRows) {
+		if value == 1 {
+			subjects.add(rows)
+		}
+	})
+	return subjects
 }
 
 // typeCounts returns the number of current reports of each report type.

@@ -28,8 +28,9 @@ func countAssumed(a *Audit, use *expr.Usage, t *tableFindings) {
 		return
 	}
 	if a.hasFact(d, affects, expr.WholeUniverse) {
-		for _, number := range a.having(d, affects, expr.WholeUniverse) {
-			add(number)
+		affected := a.having(d, affects, expr.WholeUniverse)
+		if t.assumed = affected.count(); t.assumed > 0 {
+			t.assumedExample = a.reader.Root.Key(affected.first(a.reader.Root))
 		}
 		return
 	}

@@ -20,7 +20,7 @@ func countFresh(a *Audit, f *findings) {
 	for _, c := range a.RowsBeforeFresh {
 		seen = pit.AppendRows(seen, c.Chunk, c.Rows)
 	}
-	for _, c := range a.reader.OwnTable().AppendCurrent(nil, seen) {
+	for _, c := range a.reader.OwnTable().AppendCurrent(nil, a.affordable(seen)) {
 		f.newest = max(f.newest, c.Date)
 	}
 }

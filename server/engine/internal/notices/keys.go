@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -20,27 +21,28 @@ type keyFindings struct {
 
 // affected counts the subjects of the query that have one kind of fault.
 type affected struct {
-	numbers []uint64 // a bit for each of this node's
+	rows    []expr.Bits // this node's, by chunk
 	count   int
 	example string // the smallest description of a fault
 }
 
 func (a *affected) has(number uint32) bool {
-	return int(number/64) < len(a.numbers) && a.numbers[number/64]>>(number%64)&1 != 0
+	chunk := int(number >> model.ChunkBits)
+	return chunk < len(a.rows) && a.rows[chunk].Has(int(number&model.ChunkMask))
 }
 
-func (a *affected) add(number uint32, fault string) {
-	if a.numbers == nil || fault < a.example {
+func (a *affected) add(number uint32, fault string) { a.addRows(rowOf(number), fault) }
+
+func (a *affected) addRows(added ChunkRows, fault string) {
+	if a.rows == nil || fault < a.example {
 		a.example = fault
 	}
-	if a.has(number) {
-		return
+	if lacking := added.Chunk + 1 - len(a.rows); lacking > 0 {
+		a.rows = append(a.rows, make([]expr.Bits, lacking)...)
 	}
-	for int(number/64) >= len(a.numbers) {
-		a.numbers = append(a.numbers, 0)
-	}
-	a.numbers[number/64] |= 1 << (number % 64)
-	a.count++
+	have := &a.rows[added.Chunk]
+	a.count += ChunkRows{Rows: added.Rows.AndNot(*have)}.count()
+	*have = have.Or(added.Rows)
 }
 
 // second is the partial.Value of the second round. Without findings it is empty.
@@ -88,10 +90,27 @@ func countKeys(a *Audit, use *expr.Usage, _ *tableFindings) {
 
 // inspect adds the subjects for which a call reads nothing.
 func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage) {
+	if a.Sheet != nil {
+		classes := a.faultClasses(use)
+		for i := range classes {
+			a.eachOf(&classes[i], use.Scope, func(rows ChunkRows) { k.unknown.addRows(rows, classes[i].fault) })
+		}
+		return
+	}
 	if a.Chunks != nil && allKeysHaveReports(a, use) {
 		return
 	}
 	rows := keyRowsOf(a, use.Scope)
+	eachFault(a, use, rows, func(fault string, readers expr.Bits) {
+		for i := range readers.Rows {
+			k.unknown.add(rows.source.Number(i), fault)
+		}
+	})
+}
+
+// eachFault evaluates the key of a call for some subjects. It calls visit with each fault, and with
+// the rows of the current block that have it.
+func eachFault(a *Audit, use *expr.KeyUsage, rows *keyRows, visit func(fault string, readers expr.Bits)) {
 	defer rows.source.End()
 	faults := map[string]string{}
 	a.reader.Fail(use.Keys(rows, func(key string, readers expr.Bits) {
@@ -101,9 +120,7 @@ func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage) {
 			faults[key] = fault
 		}
 		if fault != "" {
-			for i := range readers.Rows {
-				k.unknown.add(rows.source.Number(i), fault)
-			}
+			visit(fault, readers)
 		}
 	}))
 }

@@ -62,7 +62,7 @@ func mayLackSeries(a *Audit, d *pit.Table, scope expr.Scope, halves []bool) []pi
 	if half || !a.hasFact(d, alternatesFact, scope) {
 		return a.Current(d.Slot, scope)
 	}
-	return d.AppendCurrent(nil, a.having(d, alternatesFact, scope))
+	return d.AppendCurrent(nil, a.affordable(a.having(d, alternatesFact, scope).numbers()))
 }
 
 // alternatingYear returns the reports of the year up to a current report, if they have several

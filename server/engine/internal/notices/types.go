@@ -111,7 +111,19 @@ func countRivals(a *Audit, use *expr.Usage, t *tableFindings) {
 // rivals counts the current reports that were chosen over one of an unrelated type with the same
 // date.
 func rivals(a *Audit, d *pit.Table, scope expr.Scope) (n int, example string) {
-	for _, c := range a.Current(d.Slot, scope) {
+	if !a.hasFact(d, rivalFact, scope) {
+		return rivalsAmong(a, d, a.Current(d.Slot, scope))
+	}
+	affected := a.having(d, rivalFact, scope)
+	if n = affected.count(); n > 0 {
+		_, example = rivalsAmong(a, d, d.AppendCurrent(nil, []uint32{affected.first(a.reader.Root)}))
+	}
+	return n, example
+}
+
+// rivalsAmong is rivals for a list of current reports.
+func rivalsAmong(a *Audit, d *pit.Table, reports []pit.Current) (n int, example string) {
+	for _, c := range reports {
 		hasRival := func(of series.Cursor) bool {
 			_, ok := rivalOf(d, of, c.Type())
 			return ok

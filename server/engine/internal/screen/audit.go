@@ -130,16 +130,11 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	narrowing := &s.compiler.narrowing
 	among := &narrowing.among
 	if a.usages == nil {
-		catalog := screenCatalog{u.Root, u.reader.Own()}
-		var ofAmong []expr.Usage
-		ofScreen, err := program.usages.get(program, &s.compiler.expressions, q, catalog, usagesOfScreen)
-		if err == nil && among.program != nil {
-			ofAmong, err = among.program.amongUsages.get(among.program, &among.expressions, &among.request, catalog, usagesOfAmong)
-		}
+		usages, err := s.compiler.usages(q, program, screenCatalog{u.Root, u.reader.Own()}, a.grouping)
 		if err != nil {
 			return err
 		}
-		a.usages = slices.Concat(ofScreen, a.grouping, ofAmong)
+		a.usages = usages
 	}
 	a.reads.AddTables(program.reads().Tables...)
 	a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], returned...)
@@ -152,20 +147,9 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		a.Rows[notices.BeforeAmong] = append(a.Rows[notices.BeforeAmong], among.seenRows...)
 		a.reads.AddTables(among.program.reads().Tables...)
 	}
-	query := notices.Query{
-		Usages:  a.usages,
-		At:      q.At,
-		Now:     u.Host.Now(),
-		Today:   u.Host.Today(u.reader.Own()),
-		Grouped: s.compiler.grouped,
-		Cache:   u,
-		Cached:  a.chunked && u.dates.caches() && u.service.switches.On(caches.Facts),
-		Tables:  a.reads.Tables,
-		Node:    u.Host.Staleness(),
-		Feeds:   u.Host.Feeds(),
-		Late:    s.lateTables(u.reader.Own(), q),
-		Memo:    a.memo,
-	}
+	query := s.noticeQuery(q, a.usages, a.reads.Tables)
+	query.Grouped, query.Memo = s.compiler.grouped, a.memo
+	query.Cached = a.chunked && u.dates.caches() && u.service.switches.On(caches.Facts)
 	if fresh := &narrowing.fresh; fresh.program != nil {
 		query.RowsBeforeFresh = fresh.seenRows
 		if len(fresh.seenRows) == 0 {
@@ -178,10 +162,26 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		query.Chunks = chunkFacts{u}
 	}
 	a.Begin(&u.reader, query)
-	if a.needsReaches(u.Root) {
+	if needsReaches(u.Root, a.Usages, a.reads.Tables) {
 		return a.addReachesOfScreen(q, &s.compiler.expressions, among, screenCatalog{u.Root, u.reader.Own()})
 	}
 	return nil
+}
+
+// noticeQuery returns what the rules know of any screen that reads the tables in some slots.
+func (s *Session) noticeQuery(q *protocol.Screen, usages []expr.Usage, tables []int) notices.Query {
+	u := &s.universe
+	return notices.Query{
+		Usages: usages,
+		At:     q.At,
+		Now:    u.Host.Now(),
+		Today:  u.Host.Today(u.reader.Own()),
+		Cache:  u,
+		Tables: tables,
+		Node:   u.Host.Staleness(),
+		Feeds:  u.Host.Feeds(),
+		Late:   s.lateTables(u.reader.Own(), q),
+	}
 }
 
 // auditedItems returns the parsed condition, sort keys and output columns, in that order. The
@@ -273,7 +273,7 @@ func (s *Session) auditRanking(r *Ranking) error {
 		Feeds:   u.Host.Feeds(),
 		Late:    s.lateTables(r.Moment.Own(), r.Asked),
 	})
-	if a.needsReaches(u.Root) {
+	if needsReaches(u.Root, a.Usages, a.reads.Tables) {
 		a.addReachesOfRanking(r, items, u.Root)
 	}
 	if r.Days != nil {

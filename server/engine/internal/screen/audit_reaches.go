@@ -22,14 +22,14 @@ import (
 
 // needsReaches reports whether one of the two notices can apply: the query may have a function of
 // the universe inside a function over time, or it reads a table with several report dates in one
-// day. Audit.Begin must have set the usages.
-func (a *auditRecord) needsReaches(rt *model.Root) bool {
-	for i := range a.Usages {
-		if a.Usages[i].MayRank {
+// day.
+func needsReaches(rt *model.Root, usages []expr.Usage, tables []int) bool {
+	for i := range usages {
+		if usages[i].MayRank {
 			return true
 		}
 	}
-	return slices.ContainsFunc(a.reads.Tables, func(slot int) bool { return rt.Table(slot).Intraday() })
+	return slices.ContainsFunc(tables, func(slot int) bool { return rt.Table(slot).Intraday() })
 }
 
 // addReachesOfScreen sets Audit.Reaches, which the rules read, for one date of a screen. It covers

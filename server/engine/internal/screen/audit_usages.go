@@ -20,6 +20,17 @@ import (
 // "among". Only its condition precedes the columns, because the option has no sort keys.
 const firstColumnOfAmong = 1
 
+// usages returns how a compiled screen and its option "among" read each table. grouping holds the
+// usages of the expression that names the groups, if there is one.
+func (c *compiler) usages(q *protocol.Screen, p *screenProgram, names screenCatalog, grouping []expr.Usage) ([]expr.Usage, error) {
+	var ofAmong []expr.Usage
+	ofScreen, err := p.usages.get(p, &c.expressions, q, names, usagesOfScreen)
+	if among := &c.narrowing.among; err == nil && among.program != nil {
+		ofAmong, err = among.program.amongUsages.get(among.program, &among.expressions, &among.request, names, usagesOfAmong)
+	}
+	return slices.Concat(ofScreen, grouping, ofAmong), err
+}
+
 // cachedUsages holds the usages of the last request that was parsed for one program.
 type cachedUsages struct {
 	last atomic.Pointer[expr.SharedUsages]
@@ -29,8 +40,7 @@ type cachedUsages struct {
 // cached, it parses the screen, and calls compute for the new usages.
 func (c *cachedUsages) get(p *screenProgram, e *expressions, q *protocol.Screen, names screenCatalog,
 	compute func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
-	isUnknown := func(key string) bool { return !names.HasSubject(key) }
-	if slices.ContainsFunc(p.reads().Subjects, isUnknown) {
+	if names.lacksAnySubject(p.reads().Subjects) {
 		// A formula names a subject that does not exist. The usages will differ once the subject is
 		// created, so they must not be cached. Use a throwaway cache instead.
 		c = new(cachedUsages)

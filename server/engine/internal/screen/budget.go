@@ -47,7 +47,7 @@ type budgetTracker struct {
 // countSubjects, which is slower but more precise.
 func (b *budgetTracker) checkCost(unitCost float64, subjects, dates int, countSubjects func() int) error {
 	subjectCost := unitCost * float64(dates)
-	if subjectCost*float64(subjects) > float64(b.service.screenCost) {
+	if !b.affords(subjectCost, subjects) {
 		subjects = min(subjects, countSubjects())
 	}
 	cost := subjectCost * float64(subjects)
@@ -64,6 +64,11 @@ func (b *budgetTracker) checkCost(unitCost float64, subjects, dates int, countSu
 		"the screen costs %.0f (names, literals, operators and functions, times periods, %s), "+
 			"at most %d is allowed by [limits] screen_cost; use fewer subjects, periods or dates",
 		cost, times, b.service.screenCost)
+}
+
+// affords reports whether a screen of so many subjects is within the limit on cost.
+func (b *budgetTracker) affords(unitCost float64, subjects int) bool {
+	return unitCost*float64(subjects) <= float64(b.service.screenCost)
 }
 
 // charge adds a cost that becomes known only while the query runs: the cost of a formula with

@@ -45,6 +45,8 @@ type columnView struct {
 	slot *atomic.Pointer[columnView]
 	// texts holds the column if it is a column of texts. The field values is then unused.
 	texts *expr.TextColumn
+	// sheet holds a whole saved screen instead of a column (sheet.go).
+	sheet *sheet
 	// pending has a bit for each row whose value has not been computed yet.
 	pending [len(expr.Bits{})]atomic.Uint64
 	// verifiedFor is the rootStamp of the last root for which the view of a derived column was
@@ -70,14 +72,17 @@ type columnView struct {
 
 // valuesPadding aligns the values to a cache line. It allows for the 8 bytes that Go's allocator
 // puts before an object of this size.
-const valuesPadding = 32
+const valuesPadding = 24
 
-// extraViews returns the memory of the view's texts, in units of one view and rounded up.
+// extraViews returns the memory of the view's texts or sheet, in units of one view and rounded up.
 func (c *columnView) extraViews() int {
-	if c.texts == nil {
-		return 0
+	bytes := 0
+	if c.texts != nil {
+		bytes = c.texts.Bytes()
+	} else if c.sheet != nil {
+		bytes = c.sheet.bytes()
 	}
-	return (c.texts.Bytes() + viewBytes - 1) / viewBytes
+	return (bytes + viewBytes - 1) / viewBytes
 }
 
 // use marks the view as recently used, and returns its values.
@@ -160,7 +165,7 @@ type columnCache struct {
 	mu sync.Mutex
 	// resident is the ring of views around which the hand moves.
 	resident []*columnView
-	// extra is the memory of the texts that the views in the ring hold, in units of one view.
+	// extra is the memory of the texts and sheets that the views in the ring hold, in views.
 	extra int
 	// hand is the index in resident of the next candidate for eviction.
 	hand    int

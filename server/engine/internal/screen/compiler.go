@@ -79,6 +79,18 @@ func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProg
 	return kept.program, nil
 }
 
+// compileScreen compiles a screen and its options, and rejects a comparison of different spans.
+func (c *compiler) compileScreen(q *protocol.Screen, names screenCatalog, limits *budgetTracker) (*screenProgram, error) {
+	p, err := c.program(q, names)
+	if err == nil {
+		err = c.compileOptions(q, names, limits)
+	}
+	if err == nil {
+		err = c.checkSpans(q, "", p, names)
+	}
+	return p, err
+}
+
 // compileOptions compiles the options "fresh" and "among". The screen's other expressions must be
 // compiled already. For a prepared screen, it then replaces the constants of all expressions with
 // the constants of this execution.
@@ -168,7 +180,7 @@ func (c *compiler) Independent(q *protocol.Screen) bool {
 	kind := kindOf(q)
 	independent := func(q *protocol.Screen) bool {
 		p, err := c.programs.programFor(q, screenCatalog{c.root, slot}, &c.expressions, kind)
-		return err == nil && !p.picks.AcrossUniverse() && !p.shows.AcrossUniverse()
+		return err == nil && !p.acrossUniverse()
 	}
 	return found && independent(q) &&
 		(q.Among == "" || independent(&protocol.Screen{Where: q.Among, Columns: q.Columns, Params: q.Params}))

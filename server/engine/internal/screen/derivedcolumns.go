@@ -37,6 +37,8 @@ type derivedColumn struct {
 	views []atomic.Pointer[columnView]
 	// groups is set only for a column of group numbers.
 	groups *groupNumbers
+	// demand is used only by the entry of a sheet.
+	demand sheetDemand
 	key    derivedKey
 	// used is the time at which a query last found the column, on the clock derivedColumns.added.
 	used atomic.Uint64
@@ -61,7 +63,7 @@ func (d *derivedColumn) prefetch() {
 type derivedKey struct {
 	// epoch is model.Root.Epoch, which changes when another store is loaded.
 	epoch uint64
-	// slot is the slot of the column's table, or groupSlot, or textSlot.
+	// slot is the slot of the column's table, or groupSlot, textSlot or sheetSlot.
 	slot int
 	// catalog is the edition of the catalog.
 	catalog uint64

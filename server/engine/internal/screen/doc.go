@@ -34,6 +34,7 @@
 //     sweep computes a column for all dates of a tile at once.
 //   - A quick screen runs on an event loop. It gives up if it has to compute many uncached values,
 //     and a worker then repeats it.
+//   - A sheet is a saved screen, evaluated once on one root for all of its requests.
 //   - A notice is a warning that accompanies a result. The audit records what a query has read, and
 //     the rules of package notices then decide which notices apply.
 //   - A split table has its subjects spread over shards; it has nothing to do with stock splits. At
@@ -71,6 +72,7 @@
 //   - Shards: plan_universe.go, plan_newest.go and partial_*.go.
 //   - Formulas: formulas.go, acrosscolumns.go and history.go.
 //   - Groups and explanations: plan_groups.go, group*.go, plan_explain.go and explain.go.
+//   - Saved screens: sheet*.go and plan_sheet.go.
 //   - Watches: livepage.go and plan_live.go.
 //   - Notices: audit*.go, missing.go and diagnosis.go.
 package screen

@@ -49,8 +49,7 @@ func fillColumns(columns []protocol.ScreenValues, row int, r *expr.Results, bloc
 }
 
 // fillValue copies one value of a block's results to a row of a result column. item is the index of
-// the program's expression, and blockRow is the subject's row in the block. A condition becomes 1
-// if it is true, 0 if it is false, and missing if it is unknown.
+// the program's expression, and blockRow is the subject's row in the block.
 func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, item, blockRow int) {
 	switch c.Type {
 	case protocol.ValueText:
@@ -58,12 +57,7 @@ func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, item, blockRo
 	case protocol.ValueSet:
 		c.Sets[row].Texts = append(c.Sets[row].Texts[:0], r.Sets(item).Of(blockRow)...)
 	case protocol.ValueCondition:
-		c.Numbers[row] = protocol.Missing
-		if truth := r.Condition(item); truth.True.Has(blockRow) {
-			c.Numbers[row] = 1
-		} else if truth.False.Has(blockRow) {
-			c.Numbers[row] = 0
-		}
+		c.Numbers[row] = numberOfTruth(r.Condition(item), blockRow)
 	default:
 		c.Numbers[row] = r.Numbers(item)[blockRow]
 		if math.IsNaN(c.Numbers[row]) {
@@ -71,4 +65,15 @@ func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, item, blockRo
 			c.Numbers[row] = protocol.Missing
 		}
 	}
+}
+
+// numberOfTruth returns 1 if a condition is true in a row, 0 if it is false, and otherwise missing.
+func numberOfTruth(t *expr.Truth, row int) float64 {
+	switch {
+	case t.True.Has(row):
+		return 1
+	case t.False.Has(row):
+		return 0
+	}
+	return protocol.Missing
 }

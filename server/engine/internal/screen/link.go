@@ -297,14 +297,8 @@ func (l *linker) compile(item expr.Item) *screenProgram {
 	return p
 }
 
-// addUnit makes a linked program depend on a unit, and on the tag kinds and subjects that the unit
-// names.
+// addUnit makes a linked program depend on a unit.
 func (s *screenProgram) addUnit(unit *screenProgram) {
 	s.units = append(s.units, unit)
-	for _, kind := range unit.kinds {
-		addName(&s.kinds, kind)
-	}
-	for _, key := range unit.subjects {
-		addName(&s.subjects, key)
-	}
+	s.addNamesOf(unit)
 }

@@ -34,6 +34,14 @@ func (m *missingValues) reset() {
 	}
 }
 
+// mostly reports whether the clause has no value for most subjects.
+func (m *missingRows) mostly() bool { return 2*m.missing > m.seen }
+
+// anyMostly reports whether any clause has no value for most subjects.
+func (m *missingValues) anyMostly() bool {
+	return slices.ContainsFunc(m[:], func(rows missingRows) bool { return rows.mostly() })
+}
+
 // counts adds up the counts of each clause across shards, when it is passed to a stage as a
 // partial.Value.
 func (m *missingValues) counts(f *partial.Fold) {

@@ -34,6 +34,15 @@ type screenPage struct {
 	numbers []uint32
 }
 
+// needed returns the argument need of candidateSet.begin for a universe of some size. The page
+// needs only the best offset+limit candidates, so the others can be dropped early.
+func (s *screenPage) needed(members int) int {
+	if s.cut.Offset <= maxBest && s.cut.Offset+s.cut.Limit < members {
+		return s.cut.Offset + s.cut.Limit
+	}
+	return keepAllCandidates
+}
+
 // rank sorts the candidates, applies top_per (a limit on the rows of each group), and stores the
 // requested page in s.onPage. It sets r.Kept to the number of rows after top_per and before paging.
 func (s *screenPage) rank(page rank.Page, top *protocol.TopPer, r *protocol.ScreenResult) {

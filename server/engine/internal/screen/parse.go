@@ -377,6 +377,11 @@ func (s screenCatalog) HasSubject(key string) bool {
 	return ok || s.root.AwaitsSubjects()
 }
 
+// lacksAnySubject reports whether any of some keys names no subject.
+func (s screenCatalog) lacksAnySubject(keys []string) bool {
+	return slices.ContainsFunc(keys, func(key string) bool { return !s.HasSubject(key) })
+}
+
 func (s screenCatalog) SubjectsNear(key string) iter.Seq[string] { return s.root.KeysNear(key) }
 
 // recordingCatalog is a catalog that records which tag kinds and which subjects the compiler looks

@@ -106,9 +106,7 @@ func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMach
 //   - The screen reads the present, on a single node.
 //   - It requests neither notices nor all rows, and has neither top_per nor a row filter
 //     (rowfilter.go).
-//   - A row depends on no other subject, except through the function of(). This rules out functions
-//     of the universe, formulas that contain them, and the last day of a table, which a report of
-//     any subject may move.
+//   - Its rows are independent of each other.
 //   - The offset is at most protocol.MaxLimit, and the leaders are a small part of the universe.
 func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 	s := p.Session
@@ -116,17 +114,8 @@ func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 	if sharded || !s.universe.reader.IsPresent() || q.Notices || q.TopPer.By != "" {
 		return false
 	}
-	for _, checked := range [...]*screenProgram{program, s.compiler.narrowing.among.program} {
-		if checked == nil {
-			// The option "among" is not given.
-			continue
-		}
-		if checked.picks.AcrossUniverse() || checked.shows.AcrossUniverse() {
-			return false
-		}
-		if reads := checked.reads(); len(reads.Formulas) > 0 || len(reads.Ends) > 0 {
-			return false
-		}
+	if among := s.compiler.narrowing.among.program; !program.rowsAreIndependent() || among != nil && !among.rowsAreIndependent() {
+		return false
 	}
 	if s.filter != nil || s.page.whole || s.page.cut.Offset > protocol.MaxLimit {
 		return false

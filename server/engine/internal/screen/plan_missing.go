@@ -22,8 +22,7 @@ func (p Plan) missingNotice(q *protocol.Screen, program *screenProgram) (protoco
 	s := p.Session
 	for clause := range notices.Clauses {
 		rows := &s.missing[clause]
-		mostlyMissing := 2*rows.missing > rows.seen
-		if !mostlyMissing {
+		if !rows.mostly() {
 			continue
 		}
 		// A request with many dates diagnoses a clause only at the first date that needs it.

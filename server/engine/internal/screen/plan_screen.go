@@ -197,12 +197,10 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, machines *screenMa
 	if err := p.narrow(program); err != nil {
 		return err
 	}
-	// The page needs only the best offset+limit candidates, so the others can be dropped early.
 	// With top_per, any candidate may be among the best of its group, so all are kept.
-	offset, limit := s.page.cut.Offset, s.page.cut.Limit
 	need := keepAllCandidates
-	if group == nil && offset <= maxBest && offset+limit < s.universe.members.size() {
-		need = offset + limit
+	if group == nil {
+		need = s.page.needed(s.universe.members.size())
 	}
 	if err := p.pickMatches(program, machines, group, need, r); err != nil {
 		return err

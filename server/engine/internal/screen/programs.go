@@ -46,6 +46,10 @@ type screenProgram struct {
 	// reads returns the tables, formulas and other subjects that the programs read.
 	reads func() *model.Reads
 
+	// sheetQuery is set if the entry is the form of a request for a saved screen (sheet_query.go).
+	// Such an entry has no programs.
+	sheetQuery *sheetQuery
+
 	// units lists the separately compiled parts from which both programs are linked. It is empty if
 	// they are not linked. A unit is itself a screenProgram. Its instructions are in the field
 	// picks, and its field shows is nil.
@@ -82,6 +86,8 @@ const (
 	linkedKind
 	// unitKind is the kind of the units themselves.
 	unitKind
+	// sheetKind is the kind of the forms of requests that read a sheet.
+	sheetKind
 )
 
 // kindOf returns how a screen and its option "among" are compiled. Filters, the field "select" and
@@ -175,7 +181,29 @@ func (s screenCatalog) newProgram() *screenProgram {
 func (s *screenProgram) validFor(names screenCatalog) bool {
 	return s.catalog == names.root.Catalog() && s.typeCount == len(names.root.Types()) &&
 		!slices.ContainsFunc(s.kinds, func(kind string) bool { return !names.HasTagKind(kind) }) &&
-		!slices.ContainsFunc(s.subjects, func(key string) bool { return !names.HasSubject(key) })
+		!names.lacksAnySubject(s.subjects)
+}
+
+// acrossUniverse reports whether the expressions themselves call a function of the universe.
+func (s *screenProgram) acrossUniverse() bool {
+	return s.picks.AcrossUniverse() || s.shows.AcrossUniverse()
+}
+
+// rowsAreIndependent reports whether a row depends on no other subject, except through the function
+// of(). That rules out functions of the universe, formulas that contain them, and the last day of a
+// table, which a report of any subject may move.
+func (s *screenProgram) rowsAreIndependent() bool {
+	return !s.acrossUniverse() && len(s.reads().Formulas) == 0 && len(s.reads().Ends) == 0
+}
+
+// addNamesOf makes the program depend on the tag kinds and subjects that another program names.
+func (s *screenProgram) addNamesOf(other *screenProgram) {
+	for _, kind := range other.kinds {
+		addName(&s.kinds, kind)
+	}
+	for _, key := range other.subjects {
+		addName(&s.subjects, key)
+	}
 }
 
 // keep caches a program, and evicts other programs at random until the cache is within its limit.

@@ -79,10 +79,20 @@ const (
 	ungroupedCandidate = -1
 )
 
+// sortTypes gives the types of sort keys, and sortValues gives their values in one block. These are
+// a program and its results, or the columns of a sheet.
+type (
+	sortTypes  interface{ Type(item int) expr.Type }
+	sortValues interface {
+		Numbers(item int) []float64
+		Texts(item int) []string
+	}
+)
+
 // begin starts an empty set. The sort keys are the results of p from index firstKey on, one for
 // each direction. need is the number of best candidates that the page requires, or
 // keepAllCandidates.
-func (c *candidateSet) begin(p *expr.Program, firstKey int, directions []rank.Direction, need int) {
+func (c *candidateSet) begin(p sortTypes, firstKey int, directions []rank.Direction, need int) {
 	c.list = c.list[:0]
 	c.keys = c.keys[:0]
 	c.texts = c.texts[:0]
@@ -101,6 +111,11 @@ func (c *candidateSet) begin(p *expr.Program, firstKey int, directions []rank.Di
 // end drops the references to the texts of the last screen.
 func (c *candidateSet) end() { clear(c.texts) }
 
+// bytes returns the memory of the candidates.
+func (c *candidateSet) bytes() int {
+	return buffers.Bytes(c.list) + buffers.Bytes(c.keys) + buffers.Bytes(c.texts)
+}
+
 // dropsEarly reports whether the set drops the matches that cannot reach the page.
 func (c *candidateSet) dropsEarly() bool { return c.need > keepAllCandidates }
 
@@ -111,7 +126,7 @@ func (c *candidateSet) hasThreshold() bool { return c.dropsEarly() && len(c.best
 // add adds the matches of one block, except those that cannot reach the page. blockIndex is the
 // block's index in the universe, passed marks its matching rows, and results holds its sort values.
 // group is nil without top_per.
-func (c *candidateSet) add(blockIndex int, passed *expr.Bits, block *subjectBlock, results *expr.Results,
+func (c *candidateSet) add(blockIndex int, passed *expr.Bits, block *subjectBlock, results sortValues,
 	group *expr.GroupKey) {
 	first := len(c.list)
 	if c.dropsEarly() {
@@ -179,7 +194,7 @@ func (c *candidateSet) threshold() (value float64, ok bool) {
 
 // addKeys appends the sort keys of newly added candidates. It fills in one sort key at a time,
 // whose entries are len(c.sortKeys) apart.
-func (c *candidateSet) addKeys(added []candidate, results *expr.Results) {
+func (c *candidateSet) addKeys(added []candidate, results sortValues) {
 	stride := len(c.sortKeys)
 	start := len(c.keys)
 	if stride == 0 || len(added) == 0 {

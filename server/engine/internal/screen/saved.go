@@ -28,14 +28,7 @@ func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
 	if _, err := s.universe.resolve(q); err != nil {
 		return err
 	}
-	program, err := s.compiler.program(q, names)
-	if err != nil {
-		return err
-	}
-	if err := s.compiler.compileOptions(q, names, &s.universe.budget); err != nil {
-		return err
-	}
-	if err := s.compiler.checkSpans(q, "", program, names); err != nil {
+	if _, err := s.compiler.compileScreen(q, names, &s.universe.budget); err != nil {
 		return err
 	}
 	_, err = s.compiler.parseTopPer(&q.TopPer, names)

@@ -39,6 +39,8 @@ type Service struct {
 	maxValues  int
 	// live says when the page of a watched screen is updated incrementally (livepage.go).
 	live livePolicy
+	// fillsSheetsAtOnce is set by AlwaysFillSheets.
+	fillsSheetsAtOnce bool
 
 	// formulas, steps and flows are the counters that Work returns.
 	formulas, steps, flows atomic.Int64
@@ -99,6 +101,9 @@ func (s *Service) AlwaysUseChunks() { s.columns.chunkShare = model.ChunkRows }
 // subjects have changed. It also makes a page remember only two matches beyond its end, so that the
 // page often runs out of matches and must be recomputed. It is for tests.
 func (s *Service) AlwaysUpdateLivePages() { s.live = livePolicy{reserve: 2} }
+
+// AlwaysFillSheets makes the first request on each root fill a sheet. It is for tests.
+func (s *Service) AlwaysFillSheets() { s.fillsSheetsAtOnce = true }
 
 // LiveUpdates returns how many results of watched screens were computed incrementally.
 func (s *Service) LiveUpdates() int { return int(s.liveUpdates.Load()) }

@@ -6,7 +6,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -30,6 +29,8 @@ type Session struct {
 	diagnosed [notices.Clauses]diagnosedClause
 	// filter is nil unless the screen's field "Only" must be applied to the rows (rowfilter.go).
 	filter rowFilter
+	// sheet is the working memory for a request that reads a sheet.
+	sheet sheetReader
 	// live is the working memory for a watched screen. live.page is nil for all other queries.
 	live liveWork
 	// matchKeys is nil unless Plan.ListMatches was called.
@@ -90,6 +91,7 @@ func (s *Session) End() {
 	s.universe.end()
 	s.page.end()
 	s.audit.end()
+	s.sheet.end()
 	s.missing.reset()
 	clear(s.diagnosed[:])
 	s.matchKeys = nil
@@ -136,13 +138,7 @@ func (s *Session) setRequestedPage(offset, limit, named int) (err error) {
 // the universe must be open.
 func (s *Session) compile(q *protocol.Screen, names screenCatalog,
 	dates []int64) (*expr.GroupKey, *screenProgram, error) {
-	p, err := s.compiler.program(q, names)
-	if err == nil {
-		err = s.compiler.compileOptions(q, names, &s.universe.budget)
-	}
-	if err == nil {
-		err = s.compiler.checkSpans(q, "", p, names)
-	}
+	p, err := s.compiler.compileScreen(q, names, &s.universe.budget)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -194,8 +190,7 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 		}
 		s.page.add(block, &passed, &u.block, results, group)
 		// Count the candidates against the query's memory limit.
-		bytes := buffers.Bytes(s.page.list) + buffers.Bytes(s.page.keys) + buffers.Bytes(s.page.texts)
-		return u.reader.Query.Hold(running.Candidates, bytes)
+		return u.reader.Query.Hold(running.Candidates, s.page.bytes())
 	})
 	if err == nil {
 		// Errors of reading are recorded in the reader. universe.Block returns those of earlier

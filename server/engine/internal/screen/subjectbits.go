@@ -4,6 +4,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
 // subjectBits is a set of subject numbers, stored as one bitmap for each chunk of a root. The high
@@ -37,6 +38,22 @@ func (s subjectBits) addRows(b *subjectBlock, rows expr.Bits) {
 	for i := range rows.Rows {
 		s.add(b.Number(i))
 	}
+}
+
+// with sets the rows of some chunks, and returns s.
+func (s subjectBits) with(chunks []notices.ChunkRows) subjectBits {
+	for _, c := range chunks {
+		s[c.Chunk] = c.Rows
+	}
+	return s
+}
+
+// appendRows appends the chunks that have subjects in the set.
+func (s subjectBits) appendRows(dst []notices.ChunkRows) []notices.ChunkRows {
+	for chunk := range s {
+		dst = appendChunk(dst, chunk, s[chunk])
+	}
+	return dst
 }
 
 // remove removes the subjects of another set of the same root.

@@ -115,26 +115,56 @@ func (u *universe) start(ctx context.Context, view View) {
 // open resolves the table, the point in time and the members of a screen. It returns the catalog of
 // the names that the screen's expressions may use.
 func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
+	if err := u.moveTo(q); err != nil {
+		return names, err
+	}
+	members, err := u.resolve(q)
+	if err != nil {
+		return names, err
+	}
+	// A shard keeps only its own members, and counts the others as foreign.
+	u.members.partitionOwned(members, q.Topic)
+	u.members.foreign = len(members) - u.members.count()
+	// Resolve the query's table now, because the size of the whole universe decides whether it gets
+	// an as-of view.
+	u.reader.OwnTable()
+	return screenCatalog{u.Root, u.reader.Own()}, u.reader.Err()
+}
+
+// openAll is like open, but makes all chunks the blocks, whichever subjects the screen names. It is
+// for a request that takes its members from a sheet.
+func (u *universe) openAll(q *protocol.Screen) error {
+	if err := u.moveTo(q); err != nil {
+		return err
+	}
+	u.resolveAttributes(q, new(model.Selection))
+	u.members.partition(nil)
+	u.members.chunked = true
+	return nil
+}
+
+// moveTo resolves the table and the point in time of a screen.
+func (u *universe) moveTo(q *protocol.Screen) error {
 	slot, err := u.Root.Catalog().Slot(q.Table)
 	if err == nil {
 		err = u.Root.Catalog().ZoneError(slot)
 	}
 	if err != nil {
-		return names, err
+		return err
 	}
 	// Plan.Screen removes the field Only before it opens the universe. If the field is still set,
 	// the request is of another kind, which does not support it.
 	if len(q.Only) > 0 {
-		return names, validate.BadRequest("only: allowed only in a screen at one date")
+		return validate.BadRequest("only: allowed only in a screen at one date")
 	}
 	if q.TopPerFirst || q.TopPerSkips != 0 {
-		return names, validate.BadRequest("top_per_first: allowed only in a screen at one date, and required by top_per_skips")
+		return validate.BadRequest("top_per_first: allowed only in a screen at one date, and required by top_per_skips")
 	}
 	if err := validate.Instant("at", q.At); err != nil {
-		return names, err
+		return err
 	}
 	if err := validate.Instant("known_at", q.KnownAt); err != nil {
-		return names, err
+		return err
 	}
 	u.moveToScreen(&u.reader, slot, q)
 	// Forget what applied to the previous date, and give a quick screen its allowance.
@@ -143,18 +173,8 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	u.scope = universeScope{request: q, drops: u.exclusionsOf(q)}
 	u.budget.spare = quickSpare
 	u.members.narrowed = false
-	members, err := u.resolve(q)
-	if err != nil {
-		return names, err
-	}
-	// A shard keeps only its own members, and counts the others as foreign.
-	u.members.partitionOwned(members, q.Topic)
-	u.members.foreign = len(members) - u.members.count()
 	u.derived.forget()
-	// Resolve the query's table now, because the size of the whole universe decides whether it gets
-	// an as-of view.
-	u.reader.OwnTable()
-	return screenCatalog{u.Root, slot}, u.reader.Err()
+	return nil
 }
 
 // clockOf returns the present time of a query on the table in a slot.
@@ -215,13 +235,7 @@ func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 	hasList := len(q.Subjects) > 0
 	hasSelection := q.Selection != protocol.Selection{}
 	var resolved model.Selection
-	moment := u.reader.Moment
-	if q.Today {
-		// The request asks for today's members and attributes, whatever its date.
-		moment = u.momentOf(moment.Own(), new(protocol.Screen))
-	}
-	moment.ResolveAttributes(u.Root, &resolved)
-	u.reader.UseAttributesOf(&resolved)
+	u.resolveAttributes(q, &resolved)
 	switch {
 	case hasTopic && hasList, hasTopic && hasSelection, hasList && hasSelection:
 		return nil, validate.BadRequest("universe: at most one of topic, subjects and selection may be given")
@@ -238,6 +252,17 @@ func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 		return u.Root.Matching(&resolved.Set, resolved.Numbers, &u.resolver), nil
 	}
 	return u.Root.VisibleSubjects(), nil
+}
+
+// resolveAttributes tells a selection and the reader as of which day a screen reads attributes.
+func (u *universe) resolveAttributes(q *protocol.Screen, selection *model.Selection) {
+	moment := u.reader.Moment
+	if q.Today {
+		// The request asks for today's members and attributes, whatever its date.
+		moment = u.momentOf(moment.Own(), new(protocol.Screen))
+	}
+	moment.ResolveAttributes(u.Root, selection)
+	u.reader.UseAttributesOf(selection)
 }
 
 // Blocks implements expr.Universe. It returns the number of blocks.
