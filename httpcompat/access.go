@@ -32,8 +32,9 @@ type access struct {
 	endUsers *enduser.Authority // nil = their tokens are not accepted
 	browsers *Browsers
 
-	user        *auth.User    // nil = the client was not asked for credentials, or is not verified yet
-	endUser     *enduser.User // in place of user
+	user        *auth.User     // nil = the client was not asked for credentials, or is not verified yet
+	endUser     *enduser.User  // in place of user
+	grant       *enduser.Grant // of endUser, or of the end user for whom a gateway asks
 	client      auth.Client
 	credentials []byte
 	bearer      bool // the scheme of the credentials
@@ -41,6 +42,8 @@ type access struct {
 
 	// minApplied is the index that all reads of the request demand (minapplied.go).
 	minApplied protocol.Optional[uint64]
+	// at is the place of the request. On an event loop, calls go to its reader.
+	at place
 }
 
 func (a *access) init(server Backend, o *Options) {
@@ -52,8 +55,8 @@ func (a *access) init(server Backend, o *Options) {
 func (a *access) clear() {
 	clear(a.credentials)
 	a.user, a.client, a.credentials, a.unverified = nil, auth.Client{}, a.credentials[:0], false
-	a.endUser, a.bearer = nil, false
-	a.minApplied = protocol.Optional[uint64]{}
+	a.endUser, a.grant, a.bearer = nil, nil, false
+	a.minApplied, a.at = protocol.Optional[uint64]{}, place{}
 }
 
 // detach returns a copy for a stream, which outlives its request.
@@ -120,7 +123,7 @@ func (a *access) authorizeEndUser(to *route) (err error) {
 	if a.endUser, err = enduser.Verify(a.endUsers, string(a.credentials), a.client); err != nil {
 		return err
 	}
-	if to.endUsers == nil {
+	if a.grant = a.endUser.Grant; to.endUsers == nil {
 		return a.endUser.Deny(to.method+" "+to.path, a.client)
 	}
 	return a.endUser.Admit()
@@ -137,15 +140,15 @@ func (a *access) challenge() string {
 
 // permitsAll reports whether an authorized client may send any request of an operation.
 func (a *access) permitsAll(op protocol.Op) bool {
-	return a.endUser == nil && (a.user == nil || a.user.Free()>>op&1 != 0)
+	return a.grant == nil && (a.user == nil || a.user.Free()>>op&1 != 0)
 }
 
 // appendPermissions appends a key that two authorized clients share only if every screen gives them
 // the same response.
 func (a *access) appendPermissions(dst []byte) []byte {
 	switch {
-	case a.endUser != nil:
-		return appendCounted(binary.AppendUvarint(append(dst, 'e'), uint64(a.endUser.Limits().Rows)), a.endUser.Screens()...)
+	case a.grant != nil:
+		return appendCounted(binary.AppendUvarint(append(dst, 'e'), uint64(a.grant.Rows)), a.grant.Screens...)
 	case a.user != nil:
 		return appendCounted(binary.AppendUvarint(append(dst, 'u'), uint64(a.user.Roles)), a.user.Tables...)
 	}
@@ -159,6 +162,9 @@ func (a *access) permit(ctx context.Context, op protocol.Op, m protocol.Message)
 	}
 	if a.endUser != nil {
 		return a.endUser.Deny(op.String(), a.client)
+	}
+	if a.grant != nil {
+		return errDeclined
 	}
 	check := auth.Check{Catalog: func() (*protocol.Catalog, error) {
 		c := new(protocol.Catalog)
@@ -208,8 +214,20 @@ func (a *access) filterBatches(ctx context.Context, batch *protocol.PanelBatch, 
 
 // callServer passes a call to the backend without checks.
 func (a *access) callServer(ctx context.Context, c operation.Call) (uint64, error) {
+	if a.at.loop != nil {
+		applied, err := a.at.loop.Call(ctx, c)
+		return applied, a.at.postpone(err)
+	}
 	c.AtLeast = a.minApplied
 	return a.server.Call(ctx, c)
+}
+
+// redact returns what an end user is told of an error. A gateway does that for its own end users.
+func (a *access) redact(err error) error {
+	if a.endUser == nil {
+		return err
+	}
+	return a.endUser.Redact(err)
 }
 
 // newWatch returns the watch of a query, if the user may open it.

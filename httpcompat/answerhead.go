@@ -34,14 +34,14 @@ func (rw *responseWriter) header() *fasthttp.ResponseHeader {
 	if rw.head.indexed {
 		rw.setApplied(rw.head.applied)
 	}
+	rw.writeEncoding(rw.encoding)
 	return h
 }
 
 // setApplied sets the header with the applied index of the answer, or of the write that it
 // acknowledges.
 func (rw *responseWriter) setApplied(applied uint64) {
-	if !rw.head.given {
-		rw.head.applied, rw.head.indexed = applied, true
+	if rw.head.applied, rw.head.indexed = applied, true; !rw.head.given {
 		return
 	}
 	var digits [20]byte
@@ -69,8 +69,11 @@ func (rw *responseWriter) ordinaryHead(dst, date []byte) []byte {
 	}
 	rw.head.given = true // fasthttp need not have them
 	dst = append(append(dst, "HTTP/1.1 200 OK\r\n"...), date...)
-	dst = append(dst, "Content-Type: "+jsonType+"\r\nContent-Length: "...)
-	dst = strconv.AppendInt(dst, int64(rw.size()), 10)
+	dst = append(dst, "Content-Type: "+jsonType+"\r\n"...)
+	if rw.encoding == compressed {
+		dst = append(dst, "Content-Encoding: gzip\r\n"...)
+	}
+	dst = strconv.AppendInt(append(dst, "Content-Length: "...), int64(rw.size()), 10)
 	dst = append(dst, "\r\nX-Content-Type-Options: nosniff\r\nX-Request-Id: "...)
 	dst = append(append(dst, rw.id...), "\r\n"...)
 	if rw.head.varies {
@@ -79,6 +82,9 @@ func (rw *responseWriter) ordinaryHead(dst, date []byte) []byte {
 	if rw.head.indexed {
 		dst = strconv.AppendUint(append(dst, "X-Kamaitachi-Applied: "...), rw.head.applied, 10)
 		dst = append(dst, "\r\n"...)
+	}
+	if rw.encoding != neverCompressed {
+		dst = append(dst, "Vary: Accept-Encoding\r\n"...)
 	}
 	return dst
 }

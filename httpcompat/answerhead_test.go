@@ -13,9 +13,9 @@ import (
 func TestOrdinaryHeadsAreThoseOfFasthttp(t *testing.T) {
 	var date dateLine
 	for _, head := range []answerHead{{}, {varies: true}, {indexed: true, applied: 1 << 60}, {varies: true, indexed: true, applied: 7}} {
-		for _, size := range []int{0, 9, 5_913} {
+		for size, encoding := range map[int]encoding{0: neverCompressed, 9: neverCompressed, 900: compressed, 5_913: compressible} {
 			c := &fasthttp.RequestCtx{}
-			x := &responseWriter{http: c, id: []byte("id-1"), head: head, out: make([]byte, size)}
+			x := &responseWriter{http: c, id: []byte("id-1"), head: head, encoding: encoding, out: make([]byte, size)}
 			got := append(x.ordinaryHead(nil, date.of(time.Now())), "\r\n"...)
 			x.head = head
 			x.header()

@@ -19,6 +19,7 @@ type Answers struct {
 	querier     Querier
 	endpoints   [protocol.MaxOp + 1]*endpoint // of queries
 	endpointsV2 [protocol.MaxOp + 1]*endpoint
+	screens     *passedScreens // made when first needed
 
 	// Of the request that Find was called with.
 	endpoint *endpoint

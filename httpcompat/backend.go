@@ -83,10 +83,10 @@ type Querier interface {
 	Query(ctx context.Context, q protocol.Query, r *protocol.Result) error
 }
 
-// LoopReader serves the queries and screens that are cheap enough for an event loop.
+// LoopReader serves the reads that are cheap enough for an event loop.
 type LoopReader interface {
 	Querier
-	Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error
+	Caller
 }
 
 // AsyncBackend is a backend that passes queries on, so that no goroutine needs to wait for each.
@@ -105,7 +105,7 @@ type Forwarder interface {
 	// Pass starts a query with the body of its JSON endpoint, which a node reads. It reports
 	// whether one takes it now; otherwise nothing has begun. Unless it returns false, the body
 	// belongs to the Forwarder until it has called a method of to. timeout and trace are those of
-	// Ask. The body is meant for Answers.Find, and may begin with a marker of its API version.
+	// Ask. The body is meant for Answers, and may begin with a marker of its API version.
 	Pass(op protocol.Op, body []byte, timeout time.Duration, trace []byte, to Receiver) (passed bool)
 	// Ask starts a query whose answer fills the result. Unless it returns an error, query and
 	// result belong to it until it has called a method of to. A timeout of 0 is none. trace is the

@@ -25,6 +25,11 @@ func acceptsGzip(header string) bool {
 	return false
 }
 
+// acceptsGzip reports whether the client of the response accepts gzip.
+func (rw *responseWriter) acceptsGzip() bool {
+	return acceptsGzip(string(rw.http.Request.Header.PeekCanonical(headerAcceptEncoding)))
+}
+
 // encoding says what compress has done with a response.
 type encoding uint8
 
@@ -36,7 +41,10 @@ const (
 
 // writeEncoding sets the headers of an encoding.
 func (rw *responseWriter) writeEncoding(e encoding) {
-	if rw.encoding = e; e != neverCompressed {
+	if rw.encoding = e; !rw.head.given { // The head will have them.
+		return
+	}
+	if e != neverCompressed {
 		rw.header().Add(fasthttp.HeaderVary, fasthttp.HeaderAcceptEncoding)
 	}
 	if e == compressed {
@@ -48,7 +56,7 @@ func (rw *responseWriter) writeEncoding(e encoding) {
 // would hold the state of a compressor, which is far larger than itself.
 func (rw *responseWriter) compress(isQuery bool) {
 	worthwhile := len(rw.out) >= minCompressedQuery || len(rw.out) >= minCompressed && !isQuery || rw.stream != nil && !rw.stream.endless
-	if !worthwhile || !acceptsGzip(string(rw.http.Request.Header.Peek(fasthttp.HeaderAcceptEncoding))) {
+	if !worthwhile || !rw.acceptsGzip() {
 		// A 304 has the Vary of the 200, whose length it does not know.
 		if worthwhile || rw.head.given && len(rw.header().Peek(fasthttp.HeaderETag)) > 0 {
 			rw.writeEncoding(compressible)
@@ -69,18 +77,31 @@ type compressor struct {
 	packed bytes.Buffer
 }
 
-var compressors = sync.Pool{New: func() any {
-	w, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
-	return &compressor{Writer: w}
-}}
+func newCompressors(level int) *sync.Pool {
+	return &sync.Pool{New: func() any {
+		w, _ := gzip.NewWriterLevel(nil, level) // the level is valid
+		return &compressor{Writer: w}
+	}}
+}
+
+// The stateless level has a hash table of 16 KB, and the fastest other level one of 128 KB, which
+// leaves the processor's cache between two requests. A body that fits into one stateless block
+// therefore takes less time at that level, and only about 2 % more bytes.
+var compressors, shortCompressors = newCompressors(gzip.BestSpeed), newCompressors(gzip.StatelessCompression)
+
+const maxStatelessBody = 32<<10 - 1
 
 // maxKeptPacked is the size of the largest buffer that a pooled compressor keeps, in bytes.
 const maxKeptPacked = 64 << 10
 
 // gzipInPlace compresses a whole body, and returns the result in the memory of the body.
 func gzipInPlace(body []byte) []byte {
-	c := compressors.Get().(*compressor)
-	defer compressors.Put(c)
+	pool := compressors
+	if len(body) <= maxStatelessBody {
+		pool = shortCompressors
+	}
+	c := pool.Get().(*compressor)
+	defer pool.Put(c)
 	c.packed.Reset()
 	c.Reset(&c.packed)
 	// Writing to a buffer does not fail.

@@ -45,7 +45,7 @@ func (e *exchange) staleField() []byte {
 	if e.writer.stale == nil || !e.endpoint.mode.V2 || !e.endpoint.op.ShowsRows() || e.request.form != formJSON {
 		return nil
 	}
-	return appendStale(nil, *e.writer.stale, e.access.endUser != nil)
+	return appendStale(nil, *e.writer.stale, e.access.grant != nil)
 }
 
 // appendStale appends the field "stale", which follows another field of an object.

@@ -8,7 +8,8 @@
 //  2. The route table (routes.go) gives its operation, rate limit, envelope and endpoint.
 //  3. The host and origin, the credentials, the rate limit and the circuit breaker are checked.
 //     After the credentials, the request of an end user may wait for that user's earlier requests.
-//  4. A query is served from the reply cache if possible. A gateway forwards it to a node.
+//  4. A query is served from the reply cache if possible. A gateway forwards it to a node, and
+//     also a screen or a history.
 //  5. Otherwise the endpoint decodes the body (internal/decode), calls the Backend and returns a
 //     response: on the loop if that is cheap, else on a worker.
 //  6. The response is rendered (internal/render) in its envelope or as a table, or is streamed.
@@ -22,6 +23,7 @@
 //	access          decides what a client may do; endpoints call the Backend through it
 //	task, looping   decide where an exchange runs: on an event loop, a worker or a goroutine
 //	forwarding      sends a gateway's query to a node, and receives the result
+//	passedScreens   runs on a node the screens and histories that a gateway has forwarded
 //	responseWriter  turns a response into status, headers and body
 //	stream          sends the pieces of a source: a download, an eventStream or moreDates
 //

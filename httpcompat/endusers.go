@@ -3,6 +3,7 @@ package httpcompat
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/url"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
@@ -16,9 +17,9 @@ import (
 
 // endUserBackend returns the backend for requests that package enduser has allowed.
 func endUserBackend(r *request) operation.Handler {
-	user := r.backend.endUser
 	return func(ctx context.Context, c operation.Call) (uint64, error) {
 		if page, ok := c.Request.(*protocol.Page); ok {
+			user := r.backend.endUser
 			page.EndUser, page.MaxCursors = user.Name(), user.Limits().Cursors
 		}
 		return r.backend.privileged().Call(ctx, c)
@@ -32,7 +33,49 @@ func serveEndUserScreen(r *request) (response, error) {
 		return response{}, err
 	}
 	r.asked = &q.Screen
-	return runForEndUser(r, &q, q.Limit == protocol.All, new(screenResult))
+	if err := r.checkPassed(&q.Screen); err != nil {
+		return response{}, err
+	}
+	switch {
+	case r.form == formJSON && !r.hasCursor() && q.Limit != protocol.All:
+		return runPageForEndUser(r, &q)
+	case r.at.onLoop:
+		return response{}, errPostponed
+	}
+	return runForEndUser(r, &q, q.Limit == protocol.All, r.newScreenResult())
+}
+
+// runPageForEndUser runs one page of a saved screen for a response in JSON. That needs nothing of
+// the definition, so the node resolves the screen, and only once.
+func runPageForEndUser(r *request, asked *protocol.Backtest) (response, error) {
+	named, err := r.backend.grant.Screen(asked)
+	if err != nil {
+		return response{}, err
+	}
+	result := r.newScreenResult()
+	_, err = readForEndUser(r, named, result)
+	if errors.Is(err, protocol.ErrBadRequest) {
+		// Resolving has a better message for a definition with many dates.
+		_, _, unresolved := resolveForEndUser(r, asked)
+		err = cmp.Or(unresolved, err)
+	}
+	if err != nil {
+		return response{}, r.backend.redact(err)
+	}
+	return result.response(named), nil
+}
+
+// readForEndUser runs a request that the grant has allowed, and returns the next cursor. Its error
+// is not redacted yet.
+func readForEndUser(r *request, named *protocol.Screen, result *screenResult) (next string, err error) {
+	ctx, cancel := r.readContext()
+	defer cancel()
+	page, err := r.read(ctx, endUserBackend(r), protocol.OpScreen, named, &result.ScreenResult)
+	if err == nil {
+		result.Notices = enduser.RedactNotices(result.Notices)
+		r.rows = len(result.Rows)
+	}
+	return page.next, err
 }
 
 // serveEndUserSavedScreen is GET /api/v2/screens/NAME.
@@ -87,15 +130,14 @@ func endUserParams(r *request, q protocol.Backtest, saved protocol.Params, query
 // resolveForEndUser checks a request, and returns it before and after its saved screen is filled
 // in.
 func resolveForEndUser(r *request, asked *protocol.Backtest) (named, resolved *protocol.Screen, err error) {
-	user := r.backend.endUser
-	if named, err = user.Screen(asked); err != nil {
+	if named, err = r.backend.grant.Screen(asked); err != nil {
 		return nil, nil, err
 	}
 	ctx, cancel := r.readContext()
 	defer cancel()
 	q := protocol.Backtest{Screen: *named}
 	if err := endUserBackend(r).ResolveSaved(ctx, &q); err != nil {
-		return nil, nil, user.Redact(err)
+		return nil, nil, r.backend.redact(err)
 	}
 	if len(q.Dates) > 0 {
 		return nil, nil, decode.FieldError("saved", "an end user cannot run a screen at many dates")
@@ -112,7 +154,7 @@ func runForEndUser(r *request, asked *protocol.Backtest, asksForAll bool, result
 			return response{}, err
 		}
 		asked.Limit = cmp.Or(asked.Limit, limit, protocol.All)
-		if asksForAll = asked.Limit == protocol.All || asked.Limit > r.backend.endUser.Limits().Rows; asksForAll {
+		if asksForAll = asked.Limit == protocol.All || asked.Limit > r.backend.grant.Rows; asksForAll {
 			asked.Limit = protocol.All
 		}
 	}
@@ -120,24 +162,16 @@ func runForEndUser(r *request, asked *protocol.Backtest, asksForAll bool, result
 	if err != nil {
 		return response{}, err
 	}
-	user, cursor, sent := r.backend.endUser, r.decoder.Cursor(), q
-	if cursor.Given {
-		sent = named // all pages need the same request, even if the screen is redefined between them
-	}
-	ctx, cancel := r.readContext()
-	defer cancel()
-	page, err := r.read(ctx, endUserBackend(r), protocol.OpScreen, sent, &result.ScreenResult)
+	next, err := readForEndUser(r, named, result)
 	if err != nil {
-		return response{}, user.Redact(err)
+		return response{}, r.backend.redact(err)
 	}
-	result.Notices = enduser.RedactNotices(result.Notices)
-	res, rows := result.response(q), len(result.Rows)
-	res.next = page.next
-	user.CountRows(rows)
+	res, rows, cursor := result.response(q), len(result.Rows), r.decoder.Cursor()
+	res.next = next
 	switch rest := result.Kept - max(q.Offset, 0) - rows; {
 	case rest <= 0 || rows == 0:
 	case cursor.Given && cursor.Value == "":
-		user.CountRows(rest / rows) // The node encodes all further pages at once.
+		r.rows += rest / rows // The node encodes all further pages at once.
 	case !cursor.Given && asksForAll:
 		return response{}, decode.FieldError("limit", "the result has more than the maximum of %d rows; request it in pages, "+
 			"with a cursor or with offset and limit", rows)
@@ -148,8 +182,7 @@ func runForEndUser(r *request, asked *protocol.Backtest, asksForAll bool, result
 // savedLimit returns the limit of the saved screen that an end user's request names, before
 // max_rows shortens it. It is 0 if the screen has none.
 func savedLimit(r *request, asked *protocol.Backtest) (int, error) {
-	user := r.backend.endUser
-	named, err := user.Screen(asked)
+	named, err := r.backend.grant.Screen(asked)
 	if err != nil {
 		return 0, err
 	}
@@ -157,7 +190,7 @@ func savedLimit(r *request, asked *protocol.Backtest) (int, error) {
 	defer cancel()
 	q := protocol.Backtest{Screen: protocol.Screen{Saved: named.Saved, EndUserRows: protocol.MaxLimit}}
 	if err := endUserBackend(r).ResolveSaved(ctx, &q); err != nil {
-		return 0, user.Redact(err)
+		return 0, r.backend.redact(err)
 	}
 	return q.Limit, nil
 }

@@ -37,7 +37,7 @@ func serveEndUserSearch(r *request) (response, error) {
 	if err != nil {
 		return response{}, user.Redact(err)
 	}
-	user.CountRows(len(list.Subjects))
+	r.rows = len(list.Subjects)
 	return response{content: subjectsContent(enduser.RedactSubjects(list), false), applied: protocol.Some(list.Applied)}, nil
 }
 

@@ -194,7 +194,8 @@ func (e *exchange) repeatScreen() bool {
 	if !e.findScreen() {
 		return false
 	}
-	e.hit.respond(&e.request, &e.writer)
+	screen, _ := decodeCachedScreen(e.hit.entry) // This program has encoded it.
+	screen.respond(&e.request, &e.writer, e.hit.applied)
 	e.tellBreaker(e.judge())
 	return true
 }
@@ -203,11 +204,8 @@ func (e *exchange) repeatScreen() bool {
 // that can be listed and canceled.
 func (e *exchange) run(at place) progress {
 	defer e.rescue()
-	if !e.unchecked() {
-		at.inline, at.loop = nil, nil
-	}
+	e.moveTo(at)
 	r := &e.request
-	r.at = at
 	if at.onLoop || !e.endpoint.showsData() {
 		return e.settle(e.respond())
 	}
@@ -218,19 +216,31 @@ func (e *exchange) run(at place) progress {
 	}))
 }
 
+// moveTo sets the place where the endpoint runs. A request whose calls must be checked does not use
+// the readers of that place, except that the endpoints of end users make their own checks.
+func (e *exchange) moveTo(at place) {
+	if !e.unchecked() && (e.access.grant == nil || !at.onLoop) {
+		at.inline, at.loop = nil, nil
+	}
+	e.request.at, e.access.at = at, at
+}
+
 // respond writes the response of the reply cache or of the endpoint.
 func (e *exchange) respond() error {
 	if cached, err := e.prepare(); cached || err != nil {
 		return err
 	}
 	r, handle := &e.request, e.endpoint.handle
-	if e.access.endUser != nil {
+	if e.access.grant != nil {
 		handle = e.endpoint.endUsers
 	}
 	res, err := handle(r)
 	if errors.Is(err, errSettingsChanged) {
 		r.forget()
 		res, err = handle(r)
+	}
+	if user := e.access.endUser; user != nil {
+		user.CountRows(r.rows)
 	}
 	e.judgeRead(err)
 	if err != nil {
@@ -301,19 +311,16 @@ func (e *exchange) write(res *response) (data []byte, err error) {
 // settle ends an attempt. It completes the written response, or replaces it with the error.
 func (e *exchange) settle(err error) progress {
 	r, w := &e.request, &e.writer
-	if err == errPostponed {
+	if errors.Is(err, errPostponed) {
 		r.forget()
+		e.access.at = place{}
 		return postponed
 	}
 	w.writeIgnored(r.ignored.with(r.decoder.Ignored()))
-	switch {
-	case err != nil:
+	if err != nil {
 		e.fail(err)
-	case e.endpoint.mode.V2:
-		w.compress(e.endpoint.query != nil && !r.hasCursor())
-	}
-	if err == nil && e.screen != nil {
-		e.screens.keep(e.endpoint.kind, e.screen, w)
+	} else {
+		e.seal()
 	}
 	if w.stream != nil && e.endpoint.download && needsLength(r.http, &e.h.options) {
 		if err := w.stream.buffer(r.Gone); err != nil {
@@ -322,6 +329,16 @@ func (e *exchange) settle(err error) progress {
 	}
 	e.tellBreaker(e.judge())
 	return responded
+}
+
+// seal compresses a successful response, and caches it if it is a screen that was missed.
+func (e *exchange) seal() {
+	if e.endpoint.mode.V2 {
+		e.writer.compress(e.endpoint.query != nil && !e.request.hasCursor())
+	}
+	if e.screen != nil {
+		e.screens.keep(e.endpoint.kind, e.screen, &e.writer)
+	}
 }
 
 // tellBreaker reports the outcome of the request to the breaker of its endpoint, at most once.
@@ -368,7 +385,11 @@ func (e *exchange) complete() {
 	took := time.Since(e.request.start)
 	timings[outcomeOf(e.writer.code)].Observe(took, 1)
 	e.show(took)
+	e.clear()
+}
 
+// clear prepares the exchange for the next request.
+func (e *exchange) clear() {
 	e.endpoint, e.writer, e.exchangeState = nil, responseWriter{}, exchangeState{}
 	e.access.clear()
 	e.request.clear()

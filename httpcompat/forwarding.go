@@ -12,17 +12,18 @@ import (
 
 // forwarding takes the place of a query's endpoint on a gateway, so that no goroutine waits for the
 // node. If possible it passes the body on, and the node renders the JSON. Otherwise it sends the
-// decoded query, and renders the result as the endpoint does. It is the Receiver of both.
+// decoded query, and renders the result as the endpoint does. It is the Receiver of both. A screen
+// or a history is only passed on (passedscreens.go), or else its endpoint runs.
 type forwarding struct {
 	x       *exchange
 	backend AsyncBackend
 	finish  func() // ends the task of a request of an event loop
 	resume  func() // runs the endpoint of such a request, and may wait
-	marked  []byte // the body after v2Marker
+	marked  []byte // the body after its marker
 
 	waiter   chan struct{} // is closed in place of finish or resume, if a goroutine waits; otherwise nil
 	admitted bool          // the request has waited for a worker
-	declined bool          // the query has a cursor, or must wait for the settings of its table, so the endpoint must run
+	declined bool          // the request cannot be forwarded, for example for its cursor, so the endpoint must run
 }
 
 func (f *forwarding) clear() { f.waiter, f.admitted, f.declined = nil, false, false }
@@ -32,6 +33,9 @@ func (f *forwarding) start(via Forwarder, at place) progress {
 	x, r := f.x, &f.x.request
 	defer x.rescue()
 	r.at = at
+	if x.endpoint.passes {
+		return f.passScreen(via)
+	}
 	if cached, err := x.prepare(); cached || err != nil {
 		return x.settle(err)
 	}
@@ -50,13 +54,45 @@ func (f *forwarding) start(via Forwarder, at place) progress {
 	return f.ask(via)
 }
 
+// passable reports whether the request is a screen or a history whose body alone may be checked and
+// run on a node. That is not so for a user who is restricted to some tables.
+func (e *exchange) passable() bool {
+	return e.endpoint.passes && (e.access.grant != nil || e.unchecked()) && len(e.request.body()) <= maxLoopBody
+}
+
+// passScreen gives the body of a screen or a history to a Forwarder.
+func (f *forwarding) passScreen(via Forwarder) progress {
+	x, r := f.x, &f.x.request
+	// The endpoint reports an error of these steps. A node would decline a cursor, and does not know
+	// whether the gateway is behind.
+	_, err := x.prepare()
+	if err != nil || r.form != formJSON || x.writer.stale != nil || bytes.Contains(r.body(), []byte(`"cursor"`)) {
+		return f.decline()
+	}
+	head := passedHead{Path: r.route.path, Gzip: x.writer.acceptsGzip(), Grant: x.access.grant}
+	f.marked = append(head.appendTo(f.marked[:0]), r.body()...)
+	if r.passed = true; via.Pass(r.route.op, f.marked, r.timeLeft(), r.mark.Onward(r.trace), f) {
+		return forwarded
+	}
+	return f.decline()
+}
+
+// decline leaves the request to its endpoint.
+func (f *forwarding) decline() progress {
+	f.declined, f.x.request.passed = true, false
+	return f.x.settle(errPostponed)
+}
+
 // ask gives the decoded query to a Forwarder.
 func (f *forwarding) ask(via Forwarder) progress {
 	x, r := f.x, &f.x.request
 	defer x.rescue()
+	if x.endpoint.passes {
+		return f.decline()
+	}
 	err := r.decodeQuery()
 	if err == nil && (r.hasCursor() || !r.env.adaptAtOnce(&r.result, r.decoder.Bounds(), r.route.mode)) {
-		f.declined, err = true, errPostponed
+		return f.decline()
 	}
 	if err == nil && !x.unchecked() {
 		ctx, cancel := r.readContext()
@@ -102,9 +138,17 @@ func (f *forwarding) await(queue *admission.Pool) error {
 // Printed implements Receiver.
 func (f *forwarding) Printed(data []byte, applied uint64) Waker {
 	x := f.x
-	if f.waiter == nil && x.writer.borrow(x.request.plain, x.endpoint.envelope, data, applied) {
+	switch {
+	case x.endpoint.passes:
+		screen, ok := decodeCachedScreen(data)
+		if !ok {
+			return f.Unread()
+		}
+		screen.respond(&x.request, &x.writer, applied)
 		x.tellBreaker(breaker.Success)
-	} else {
+	case f.waiter == nil && x.writer.borrow(x.request.plain, x.endpoint.envelope, data, applied):
+		x.tellBreaker(breaker.Success)
+	default:
 		f.write(len(data), func() response { return response{text: data, applied: protocol.Some(applied)} }, nil)
 	}
 	return f.deliver()
@@ -126,6 +170,10 @@ func (f *forwarding) Unread() Waker {
 
 // Answered implements Receiver.
 func (f *forwarding) Answered(err error) Waker {
+	if f.x.endpoint.passes { // Only an error of a passed screen comes here.
+		f.write(0, nil, f.x.access.redact(err))
+		return f.deliver()
+	}
 	if r := &f.x.request; err == nil && !r.env.confirmAtOnce(&r.result) {
 		go f.confirm()
 		return nil

@@ -2,6 +2,7 @@ package httpcompat
 
 import (
 	"context"
+	"sync"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
@@ -14,9 +15,6 @@ import (
 
 // serveHistory is POST /api/v2/history.
 func serveHistory(r *request) (response, error) {
-	if r.at.onLoop {
-		return response{}, errPostponed
-	}
 	body, err := r.decoder.History(r.body())
 	if err != nil {
 		return response{}, err
@@ -34,52 +32,63 @@ func serveEndUserHistory(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	user := r.backend.endUser
-	named, err := user.History(body.Saved, body.Subject, body.Params)
+	named, err := r.backend.grant.History(body.Saved, body.Subject, body.Params)
 	if err != nil {
 		return response{}, err
 	}
 	result, err := readHistory(r, endUserBackend(r), named, &body)
 	if err != nil {
-		return response{}, user.Redact(err)
+		return response{}, r.backend.redact(err)
 	}
-	user.CountRows(len(result.Dates))
+	r.rows = len(result.Dates)
 	return result.response(), nil
 }
 
+// maxLoopHistory is the maximum number of values in a history that an event loop prints.
+const maxLoopHistory = 1_500
+
 func readHistory(r *request, backend operation.Handler, named *protocol.Screen, body *decode.History) (*historyResult, error) {
+	if r.at.onLoop && r.form != formJSON {
+		return nil, errPostponed
+	}
 	ctx, cancel := r.readContext()
 	defer cancel()
 	r.asked = named
-	screen := protocol.Backtest{Screen: *named}
-	if err := backend.ResolveSaved(ctx, &screen); err != nil {
-		return nil, err
-	}
-	if len(screen.Dates) > 0 {
-		return nil, enduser.Public(decode.FieldError("saved", "a screen at many dates has no history"))
-	}
-	// The period queries count for the memory limit, and decide whether the response is delayed.
+	// The queries for reports count for the memory limit, and decide whether the response is
+	// delayed.
 	accounted := func(ctx context.Context, c operation.Call) (uint64, error) {
-		if c.Op != protocol.OpPeriod {
+		if c.Op.Operation().Kind != protocol.KindQuery {
 			return backend(ctx, c)
 		}
 		return r.accounted(backend)(ctx, c)
 	}
 	r.widen(&body.Limit)
-	rows, err := history.Read(ctx, accounted, screen.Screen,
-		history.Request{Subject: body.Subject, Select: body.Select, Range: body.Range, Limit: body.Limit, Adjusted: body.Adjusted})
-	if err == nil && rows.More && body.Limit == protocol.All {
-		err = enduser.Public(decode.FieldError("limit", "the history has more than the maximum of %d rows; request it in parts, with from and to, "+
-			"or set a limit", history.MaxRows))
+	if r.history == nil {
+		r.history = historyResults.Get().(*historyResult)
 	}
-	return &historyResult{rows, body.Subject}, err
+	result := r.history
+	result.subject = body.Subject
+	err := result.Read(ctx, accounted, named,
+		history.Request{Subject: body.Subject, Select: body.Select, Range: body.Range, Limit: body.Limit, Adjusted: body.Adjusted})
+	switch {
+	case err != nil:
+		return nil, err
+	case result.More && body.Limit == protocol.All:
+		return nil, enduser.Public(decode.FieldError("limit", "the history has more than the maximum of %d rows; request it in parts, with from and to, "+
+			"or set a limit", history.MaxRows))
+	case r.at.onLoop && len(result.Dates)*len(result.Columns) > maxLoopHistory:
+		return nil, errPostponed
+	}
+	return result, nil
 }
 
 // historyResult is the content of the response.
 type historyResult struct {
-	*history.Result
+	history.Result
 	subject string
 }
+
+var historyResults = sync.Pool{New: func() any { return new(historyResult) }}
 
 func (h *historyResult) response() response {
 	return response{content: h, applied: protocol.Some(h.Applied), more: h.More}

@@ -62,12 +62,25 @@ func (e *exchange) described(took time.Duration) reqtrace.Request {
 // maxWords is how much of a request that was not decoded is logged, in bytes.
 const maxWords = 400
 
+// decodePassed sets r.asked from a body that a node has decoded without an error.
+func (r *request) decodePassed() {
+	if r.route.query != nil {
+		_ = r.decodeQuery()
+		return
+	}
+	var q protocol.Backtest
+	// The fields that only a history has are ignored, which leaves its saved screen.
+	if r.decoder.Screen(r.body(), &q) == nil {
+		r.asked = &q.Screen
+	}
+}
+
 // inWords returns the table that a request names, and what it asks: as this program has read it, or
 // else as it came. Bodies of writes are not shown, since they have values.
 func (e *exchange) inWords() (table, words string) {
 	r := &e.request
 	if r.passed && e.writer.code == fasthttp.StatusOK {
-		_ = r.decodeQuery() // a node has decoded it without an error
+		r.decodePassed()
 	}
 	if r.asked != nil {
 		return protocol.TableNamed(r.asked), protocol.Words(r.asked)

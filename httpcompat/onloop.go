@@ -2,7 +2,6 @@ package httpcompat
 
 import (
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/http1"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // maxLoopBody is the longest query that is read on a loop, in bytes. Reading the 56 KB that name
@@ -18,15 +17,21 @@ type looping struct {
 
 // newLoop implements loopService.
 func (h *Handler) newLoop(on any) http1.Loop {
-	l := &looping{h: h, at: place{onLoop: true}}
-	switch b := h.backend.(type) {
-	case LocalBackend:
-		l.at.loop, l.at.wouldBlock = b.Inline()
-		l.at.inline = l.at.loop
-	case AsyncBackend:
+	l := &looping{h: h, at: h.loopPlace()}
+	if b, ok := h.backend.(AsyncBackend); ok {
 		l.forwarder = b.NewForwarder(on, false)
 	}
 	return l
+}
+
+// loopPlace returns the place of requests on an event loop.
+func (h *Handler) loopPlace() place {
+	at := place{onLoop: true}
+	if h.local != nil {
+		at.loop, at.wouldBlock = h.local.Inline()
+		at.inline = at.loop
+	}
+	return at
 }
 
 // Serve responds at once, or leaves the request to a worker, a goroutine or the forwarder.
@@ -69,11 +74,11 @@ func (l *looping) schedule(t *task) progress {
 func (l *looping) try(t *task) progress {
 	r, to := t.x.request.plain, t.x.endpoint
 	switch {
-	case len(r.PostBody()) > maxLoopBody || !t.x.unchecked():
+	case len(r.PostBody()) > maxLoopBody || !t.x.unchecked() && !t.x.passable():
 		return postponed
-	case l.at.loop != nil && (to.query != nil || to.op == protocol.OpScreen && r.IsPost()):
+	case l.at.loop != nil && (to.query != nil || to.passes):
 		return t.x.run(l.at)
-	case to.query == nil || l.forwarder == nil:
+	case to.query == nil && !to.passes || l.forwarder == nil:
 		return postponed
 	}
 	r.CopyBody()

@@ -29,7 +29,8 @@ type request struct {
 	id      []byte
 	decoder decode.Decoder
 	result  queryResult
-	list    *screenResult // of listResults, until the response is written; nil = none
+	list    *screenResult  // of listResults, until the response is written; nil = none
+	history *historyResult // of historyResults, likewise
 	requestState
 }
 
@@ -44,6 +45,11 @@ type requestState struct {
 	at        place
 	running   *running.Query // while a read runs away from its event loop
 	ignored   ignoredNames   // query parameters without effect
+
+	// forGateway is set on a node if a gateway has passed the request on (passedscreens.go).
+	forGateway bool
+	// rows counts the rows that an end user is charged for.
+	rows int
 
 	// For logs and traces.
 	trace   []byte // trace context that the request brought; nil = none
@@ -72,9 +78,10 @@ func (r *request) context() context.Context {
 	return r.env.base
 }
 
-// readContext returns the context of a read. It does not allocate without a timeout.
+// readContext returns the context of a read. It does not allocate without a timeout. A read on an
+// event loop is too short to need one, and a gateway sets its own.
 func (r *request) readContext() (context.Context, context.CancelFunc) {
-	if r.env.options.QueryTimeout == 0 {
+	if r.env.options.QueryTimeout == 0 || r.at.onLoop || r.forGateway {
 		return r.context(), func() {}
 	}
 	return context.WithTimeout(r.context(), r.env.options.QueryTimeout)
@@ -207,6 +214,12 @@ func (r *request) forget() {
 		listResults.Put(r.list)
 		r.list = nil
 	}
+	if r.history != nil {
+		r.history.Reset()
+		historyResults.Put(r.history)
+		r.history = nil
+	}
+	r.rows = 0
 }
 
 // clear prepares the request for reuse.

@@ -30,12 +30,14 @@ type route struct {
 	// query is set if the body is a protocol.Query, which an event loop may serve and a gateway
 	// forwards. It renders the result.
 	query    resultRenderer
+	passes   bool // A gateway passes the body to a node, which runs the endpoint (passedscreens.go).
 	probe    bool // Load balancers request it under any name of the host.
 	download bool // The response is a table as a stream, never JSON.
 }
 
 const (
-	v2Prefix = "/api/v2/"
+	v2Prefix     = "/api/v2/"
+	historyRoute = "/api/v2/history"
 	// datesSuffix ends the path of a screen or of groups at many dates, whose response has another
 	// type.
 	datesSuffix = "/dates"
@@ -57,13 +59,13 @@ var (
 // apiRoutes are the HTTP API (docs/reference/http-api.md), which openapi-v2.json describes.
 var apiRoutes = []route{
 	{method: "POST", path: "/api/v2/screen", operation: "screen", op: protocol.OpScreen,
-		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveScreen, endUsers: serveEndUserScreen},
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveScreen, endUsers: serveEndUserScreen, passes: true},
 	{method: "POST", path: "/api/v2/screen/dates", operation: "screen", op: protocol.OpScreen,
 		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveScreen},
 	{method: "GET", path: "/api/v2/screens/{name}", operation: "screen", op: protocol.OpScreen,
 		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveSavedScreen, endUsers: serveEndUserSavedScreen},
-	{method: "POST", path: "/api/v2/history", operation: "screen", op: protocol.OpScreen,
-		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveHistory, endUsers: serveEndUserHistory},
+	{method: "POST", path: historyRoute, operation: "screen", op: protocol.OpScreen,
+		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveHistory, endUsers: serveEndUserHistory, passes: true},
 	{method: "POST", path: "/api/v2/explain", operation: "explain", op: protocol.OpExplain,
 		group: groupQuery, envelope: fieldsV2, mode: screenMode, handle: serveExplain},
 	{method: "POST", path: "/api/v2/groups", operation: "groups", op: protocol.OpGroups,

@@ -84,7 +84,7 @@ func (t *task) finishPlain() {
 
 // forwards reports whether the request goes to a Forwarder in place of its endpoint.
 func (t *task) forwards() bool {
-	return t.h.scheduler.printers != nil && t.x.endpoint.query != nil && !t.forward.declined
+	return t.h.scheduler.printers != nil && (t.x.endpoint.query != nil || t.x.passable()) && !t.forward.declined
 }
 
 // enqueue reserves room in the queue of workers, if the request needs a worker. It fails if the

@@ -1,6 +1,8 @@
 package httpcompat
 
 import (
+	"cmp"
+	"errors"
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
@@ -15,8 +17,16 @@ func serveScreen(r *request) (response, error) {
 		return response{}, err
 	}
 	r.asked, r.fetched = &q.Screen, &q
-	if r.at.onLoop {
-		return screenShortList(r, &q)
+	if err := r.checkPassed(&q.Screen); err != nil {
+		return response{}, err
+	}
+	isPlain := r.form == formJSON && !r.hasCursor() && len(q.Dates) == 0 && r.route.checkDates(false, false) == nil
+	if isPlain && q.Saved != "" && q.Known == protocol.KnownUnsaid && !needsAdaptation(&q, r.decoder.Bounds()) {
+		return screenByName(r, &q)
+	}
+	// The screen of a short list costs less than handing it to a worker.
+	if r.at.onLoop && (!isPlain || q.Saved != "" || len(q.Subjects) == 0) {
+		return response{}, errPostponed
 	}
 	if err := r.resolveSaved(&q); err != nil {
 		return response{}, err
@@ -28,12 +38,27 @@ func serveScreen(r *request) (response, error) {
 	if len(q.Dates) > 0 {
 		return screenAtDates(r, &q)
 	}
-	var result screenResult
-	page, err := r.fetch(protocol.OpScreen, &q.Screen, &result.ScreenResult)
+	return fetchScreen(r, &q.Screen)
+}
+
+// screenByName runs a saved screen without resolving it first, so that the node can use its sheet.
+func screenByName(r *request, q *protocol.Backtest) (response, error) {
+	res, err := fetchScreen(r, &q.Screen)
+	if errors.Is(err, protocol.ErrBadRequest) && r.resolveSaved(q) == nil {
+		// The definition may have many dates, which need another route.
+		err = cmp.Or(r.route.checkDates(len(q.Dates) > 0, false), err)
+	}
+	return res, err
+}
+
+// fetchScreen runs a screen at one date.
+func fetchScreen(r *request, q *protocol.Screen) (response, error) {
+	result := r.newScreenResult()
+	page, err := r.fetch(protocol.OpScreen, q, &result.ScreenResult)
 	if err != nil {
 		return response{}, err
 	}
-	res := result.response(&q.Screen)
+	res := result.response(q)
 	res.next = page.next
 	return res, nil
 }
@@ -44,8 +69,10 @@ type screenResult struct {
 	grouped bool
 }
 
+// response describes the result of a screen. If the form is JSON, q may still name its saved
+// screen, because each row that top_per keeps has a group.
 func (s *screenResult) response(q *protocol.Screen) response {
-	s.grouped = q.TopPer.By != ""
+	s.grouped = q.TopPer.By != "" || len(s.Rows) > 0 && s.Rows[0].Group != ""
 	return response{content: s, screen: &s.ScreenResult, applied: protocol.Some(s.Applied), notices: s.Notices, withNotices: q.Notices}
 }
 
@@ -61,18 +88,10 @@ func (s *screenResult) frame() *dataframe.Frame {
 
 var listResults = sync.Pool{New: func() any { return new(screenResult) }}
 
-// screenShortList serves the screen of a short list on an event loop, which costs less than handing
-// it to a worker. Any other screen is postponed.
-func screenShortList(r *request, q *protocol.Backtest) (response, error) {
-	if r.at.loop == nil || len(q.Subjects) == 0 || q.Saved != "" || len(q.Dates) > 0 || r.hasCursor() || r.form != formJSON || r.decoder.Bounds().Given() {
-		return response{}, errPostponed
+// newScreenResult returns an empty result, which lasts until the response is written.
+func (r *request) newScreenResult() *screenResult {
+	if r.list == nil {
+		r.list = listResults.Get().(*screenResult)
 	}
-	if err := r.route.checkDates(false, false); err != nil {
-		return response{}, err
-	}
-	r.list = listResults.Get().(*screenResult)
-	if err := r.at.loop.Screen(r.context(), &q.Screen, &r.list.ScreenResult); err != nil {
-		return response{}, r.at.postpone(err)
-	}
-	return r.list.response(&q.Screen), nil
+	return r.list
 }

@@ -21,7 +21,7 @@ var headerAcceptEncoding, headerIfNoneMatch = []byte(fasthttp.HeaderAcceptEncodi
 
 // covers reports whether the response to a request may be in the cache.
 func (s *screenCache) covers(r *request) bool {
-	return s.replies != nil && r.route.op == protocol.OpScreen && len(r.body()) <= maxLoopBody
+	return s.replies != nil && r.route.op == protocol.OpScreen && r.route.path != historyRoute && len(r.body()) <= maxLoopBody
 }
 
 // screenHit is the result of a lookup, which is valid until the next lookup.
@@ -41,11 +41,10 @@ func (s *screenCache) find(kind byte, r *request) (hit screenHit) {
 	return hit
 }
 
-// respond writes the response that was found.
-func (s *screenHit) respond(r *request, w *responseWriter) {
-	c := decodeCachedScreen(s.entry)
+// respond writes the response, which shows an applied index.
+func (c *cachedScreen) respond(r *request, w *responseWriter, applied uint64) {
 	w.varyByAccept()
-	w.writeHeaders(&response{status: c.status, etag: c.etag, applied: protocol.Some(s.applied)}, formJSON)
+	w.writeHeaders(&response{status: c.status, etag: c.etag, applied: protocol.Some(applied)}, formJSON)
 	w.writeEncoding(c.encoding)
 	w.markDelayed(c.delay)
 	w.out = append(w.out[:0], c.body...)
@@ -61,7 +60,7 @@ func (s *screenCache) keep(kind byte, res *response, w *responseWriter) {
 	}
 	c := cachedScreen{status: res.status, rows: len(res.screen.Rows), encoding: w.encoding, etag: res.etag,
 		delay: w.delay, body: w.out}
-	s.replies.PutScreen(kind, res.screen, c.encode())
+	s.replies.PutScreen(kind, res.screen, c.appendTo(nil))
 }
 
 // appendCounted appends texts so that no other list has the same bytes.
@@ -73,7 +72,7 @@ func appendCounted[T string | []byte](dst []byte, texts ...T) []byte {
 	return dst
 }
 
-// cachedScreen is an entry of the cache. Only the program that wrote it reads it.
+// cachedScreen is a finished response: an entry of the cache, or what a node passes to a gateway.
 type cachedScreen struct {
 	status, rows int
 	encoding     encoding
@@ -81,21 +80,29 @@ type cachedScreen struct {
 	body         []byte
 }
 
-func (c *cachedScreen) encode() (entry []byte) {
+func (c *cachedScreen) appendTo(entry []byte) []byte {
 	for _, n := range [...]int{c.status, c.rows, int(c.encoding), len(c.etag), len(c.delay)} {
 		entry = binary.LittleEndian.AppendUint32(entry, uint32(n))
 	}
 	return append(append(append(entry, c.etag...), c.delay...), c.body...)
 }
 
-func decodeCachedScreen(entry []byte) cachedScreen {
+// decodeCachedScreen reverses appendTo. ok is false if the entry is malformed.
+func decodeCachedScreen(entry []byte) (c cachedScreen, ok bool) {
+	const numberBytes, numbers = 4, 5
+	if len(entry) < numbers*numberBytes {
+		return c, false
+	}
 	next := func() int {
 		n := binary.LittleEndian.Uint32(entry)
-		entry = entry[4:]
+		entry = entry[numberBytes:]
 		return int(n)
 	}
-	c := cachedScreen{status: next(), rows: next(), encoding: encoding(next())}
+	c = cachedScreen{status: next(), rows: next(), encoding: encoding(next())}
 	etag, delay := next(), next()
+	if etag+delay > len(entry) {
+		return c, false
+	}
 	c.etag, c.delay, c.body = string(entry[:etag]), string(entry[etag:etag+delay]), entry[etag+delay:]
-	return c
+	return c, true
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -76,9 +77,7 @@ type never struct{}
 
 func (never) Query(context.Context, protocol.Query, *protocol.Result) error { return errWouldBlock }
 
-func (never) Screen(context.Context, *protocol.Screen, *protocol.ScreenResult) error {
-	return errWouldBlock
-}
+func (never) Call(context.Context, operation.Call) (uint64, error) { return 0, errWouldBlock }
 
 // newComputing returns a backend whose loops put everything off, with workers.
 func newComputing(b *modelBackend, warm Querier) Backend {
@@ -116,12 +115,17 @@ func (a asyncBackend) Pass(op protocol.Op, body []byte, _ time.Duration, _ []byt
 		w := Waker(nil)
 		var data protocol.JSON
 		applied, ok := answers.Find(op, body)
-		if ok {
+		var failed error
+		if op == protocol.OpScreen {
+			data, applied, failed = answers.Screen(context.Background(), body, false)
+		} else if ok {
 			if err := data.Decode(answers.AppendTo(nil)); err != nil {
 				panic(err)
 			}
 		}
-		if len(data) > 0 {
+		if failed != nil {
+			w = to.Answered(failed)
+		} else if len(data) > 0 {
 			w = to.Printed(data, applied)
 		} else {
 			w = to.Unread()

@@ -51,6 +51,9 @@ func (f *front) respond(c *wire.Conn, out []byte, h *protocol.RequestHeader, pay
 	}
 	if h.Flags&protocol.FlagJSON != 0 {
 		lo.Budget -= jsonCost
+		if h.Op == protocol.OpScreen {
+			return f.passScreenOnLoop(lo, sc, out, h, payload, body)
+		}
 		return f.answerJSON(out, lo.Counters(), sc, h, payload)
 	}
 
@@ -115,7 +118,7 @@ func (f *front) execute(lo *wire.Loop, sc *scratch, out []byte, h *protocol.Requ
 		out, sc.coordinates = f.submit(c, sc, out, h, body, false), false
 		return out, false
 	}
-	cost := sc.cost(f.node.engine, h.Op, m)
+	cost := costOnLoop(m, sc.cost(f.node.engine, h.Op, m))
 	if cost > maxLoopCost {
 		return f.submit(c, sc, out, h, body, false), false
 	}

@@ -47,7 +47,7 @@ func (i Inline) Screen(ctx context.Context, q *protocol.Screen, r *protocol.Scre
 	if err := i.readable(ctx); err != nil {
 		return err
 	}
-	if costOfScreen(i.engine, q, q.Limit) > maxTextCost {
+	if costOnLoop(q, costOfScreen(i.engine, q, q.Limit)) > maxTextCost {
 		return ErrWouldBlock
 	}
 	err := i.quick.Screen(ctx, q, r)
@@ -55,6 +55,22 @@ func (i Inline) Screen(ctx context.Context, q *protocol.Screen, r *protocol.Scre
 		return ErrWouldBlock
 	}
 	return err
+}
+
+// Call executes a read if it is of a kind that may be cheap, and costs little.
+func (i Inline) Call(ctx context.Context, c operation.Call) (applied uint64, err error) {
+	switch q := c.Request.(type) {
+	case protocol.Query:
+		err = i.Query(ctx, q, c.Response.(*protocol.Result))
+	case *protocol.Screen:
+		err = i.Screen(ctx, q, c.Response.(*protocol.ScreenResult))
+	default:
+		if c.Op != protocol.OpResolve && c.Op != protocol.OpTables {
+			return 0, ErrWouldBlock
+		}
+		return i.Node.Call(ctx, c)
+	}
+	return *operation.Applied(c.Response), err
 }
 
 // Warm is the queries of a node for workers that must not read the store. What would is

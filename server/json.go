@@ -1,6 +1,9 @@
 package server
 
 import (
+	"context"
+	"errors"
+
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -14,6 +17,10 @@ type JSONAnswers interface {
 	// AppendTo appends the answer that Find has found, as a protocol.JSON. It is called once after
 	// each, before the memory of the body is used again.
 	AppendTo(dst []byte) []byte
+	// Screen returns the whole response to a screen or a history, which is valid until the next
+	// call. Without a response and an error, it declines the request. On an event loop, it returns
+	// ErrWouldBlock for a request that needs a worker.
+	Screen(ctx context.Context, request []byte, onLoop bool) (response []byte, applied uint64, err error)
 }
 
 // AnswerJSON has the node answer queries in JSON from now on. Each event loop and worker uses an
@@ -29,10 +36,7 @@ func (f *front) answerJSON(out []byte, cs *wire.Counters, sc *scratch, h *protoc
 	if err := body.Decode(payload); err != nil {
 		return f.AppendError(out, cs, h.ID, err), true
 	}
-	if answers := f.node.json.Load(); sc.json == nil && answers != nil {
-		sc.json = (*answers)()
-	}
-	if sc.json != nil {
+	if sc.hasJSON(f.node) {
 		if applied, ok := sc.json.Find(h.Op, body); ok {
 			out, _ = f.AppendReply(out, cs, h.ID, applied, sc.json)
 			return out, false
@@ -40,6 +44,50 @@ func (f *front) answerJSON(out []byte, cs *wire.Counters, sc *scratch, h *protoc
 	}
 	out, _ = f.AppendReply(out, cs, h.ID, f.node.engine.Applied(), protocol.JSON(nil))
 	return out, false
+}
+
+// hasJSON reports whether the node answers queries in JSON, and prepares the scratch for them.
+func (s *scratch) hasJSON(n *Node) bool {
+	if answers := n.json.Load(); s.json == nil && answers != nil {
+		s.json = (*answers)()
+	}
+	return s.json != nil
+}
+
+// passScreenOnLoop answers a screen or a history in JSON, or submits it to a worker.
+func (f *front) passScreenOnLoop(lo *wire.Loop, sc *scratch, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
+	// Printing and compressing take longer than reading the sheet.
+	lo.Budget -= maxLoopCost
+	out, hangup, left := f.answerScreenJSON(sc.conn.Context(), out, lo.Counters(), sc, h, payload)
+	if left {
+		out = f.submit(sc.conn, sc, out, h, body, false)
+	}
+	return out, hangup
+}
+
+// answerScreenJSON is answerJSON for a screen or a history. left is true if the request is on an
+// event loop, and needs a worker.
+func (f *front) answerScreenJSON(ctx context.Context, out []byte, cs *wire.Counters, sc *scratch, h *protocol.RequestHeader,
+	payload []byte) (_ []byte, hangup, left bool) {
+	var request, response protocol.JSON
+	err := request.Decode(payload)
+	if err != nil {
+		return f.AppendError(out, cs, h.ID, err), true, false
+	}
+	var applied uint64
+	if sc.hasJSON(f.node) {
+		response, applied, err = sc.json.Screen(ctx, request, sc.job == nil)
+	}
+	switch {
+	case errors.Is(err, ErrWouldBlock):
+		return out, false, true
+	case err != nil:
+		return f.AppendError(out, cs, h.ID, err), false, false
+	case response == nil:
+		applied = f.node.engine.Applied()
+	}
+	out, _ = f.AppendReply(out, cs, h.ID, applied, response)
+	return out, false, false
 }
 
 // Passed returns the queries and the cached answers of a node for JSONAnswers: they never wait, and

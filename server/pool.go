@@ -293,6 +293,10 @@ func (f *front) run(ctx context.Context, sc *scratch, j *job) (sound bool) {
 	hangup := false
 	if err := f.Expired(&j.h, j.began); err != nil {
 		sc.out = f.AppendError(sc.out, f.Shared(), j.h.ID, err)
+	} else if j.h.Flags&protocol.FlagJSON != 0 && j.h.Op == protocol.OpScreen {
+		ctx, end := f.begin(ctx, sc, j, nil)
+		defer end()
+		sc.out, hangup, _ = f.answerScreenJSON(ctx, sc.out, f.Shared(), sc, &j.h, j.load)
 	} else if j.h.Flags&protocol.FlagJSON != 0 {
 		sc.out, hangup = f.answerJSON(sc.out, f.Shared(), sc, &j.h, j.load)
 	} else if m, err := sc.decode(j.h.Op, j.load); err != nil {

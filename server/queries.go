@@ -18,7 +18,7 @@ const maxBriefCost = 20 * maxLoopCost
 
 // begin returns the context of a decoded request. A read becomes a running.Query with its deadline,
 // unless it is brief. That one allocates nothing: it runs as on an event loop, and starts again as
-// a cold request if it turns out to be large.
+// a cold request if it turns out to be large. A listing is never brief, so its m may be nil.
 func (f *front) begin(ctx context.Context, sc *scratch, j *job, m protocol.Message) (_ context.Context, end func()) {
 	op, n := j.h.Op, f.node
 	if !operation.Reads(op) {

@@ -4,7 +4,9 @@
 package history
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
@@ -23,7 +25,7 @@ type Request struct {
 	Adjusted bool
 }
 
-// Result has a row for each report date, newest first.
+// Result has a row for each report date, newest first. It reuses its memory for each read.
 type Result struct {
 	Applied uint64
 	Dates   []int64 // UTC seconds
@@ -31,6 +33,18 @@ type Result struct {
 	More    bool // the range has older reports
 	// Renamed has the current key if the request has named the subject by a former key.
 	Renamed []protocol.Renamed
+
+	// row is the subject's row of the screen. The columns share their memory with reports.
+	row     protocol.ScreenResult
+	reports protocol.Result
+}
+
+// Reset empties the result.
+func (r *Result) Reset() {
+	r.row.Reset()
+	r.reports.Reset()
+	clear(r.Columns)
+	r.Applied, r.Dates, r.Columns, r.More, r.Renamed = 0, r.Dates[:0], r.Columns[:0], false, nil
 }
 
 // errNoSubject is the same for unknown, hidden and excluded subjects.
@@ -53,36 +67,69 @@ func (r *Request) validate() error {
 	return nil
 }
 
-// Read runs a request on a screen whose saved definition has been filled in.
-func Read(ctx context.Context, backend operation.Handler, screen protocol.Screen, r Request) (*Result, error) {
-	if err := r.validate(); err != nil {
-		return nil, err
+// Read runs a request on the saved screen that named names.
+func (r *Result) Read(ctx context.Context, backend operation.Handler, named *protocol.Screen, q Request) error {
+	r.Reset()
+	if err := q.validate(); err != nil {
+		return err
 	}
-	var row protocol.ScreenResult
-	screen.Only, screen.Offset, screen.Limit, screen.Notices = []string{r.Subject}, 0, 1, false
-	if err := backend.Screen(ctx, &screen, &row); err != nil {
-		return nil, err
-	}
-	if len(row.Rows) == 0 {
-		return nil, errNoSubject
-	}
-	var catalog protocol.Catalog
-	if err := backend.Catalog(ctx, &catalog); err != nil {
-		return nil, err
-	}
-	columns, err := choose(columnsOf(&screen, catalog.Tables), r.Select, screen.Table)
+	screen, catalog, err := r.findSubject(ctx, backend, named, q.Subject)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	result := &Result{Applied: row.Applied, Renamed: row.Renamed}
-	r.Subject = row.Rows[0].Subject
+	columns, err := choose(columnsOf(screen, catalog.Tables), q.Select, screen.Table)
+	if err != nil {
+		return err
+	}
+	r.Applied, r.Renamed, q.Subject = r.row.Applied, r.row.Renamed, r.row.Rows[0].Subject
 	for _, c := range columns {
-		result.Columns = append(result.Columns, protocol.ScreenValues{Name: c.name})
+		r.Columns = append(r.Columns, protocol.ScreenValues{Name: c.name})
 	}
-	if screen.At.Given && r.Range.From.Given && r.Range.From.Seconds > screen.At.Seconds {
-		return result, nil
+	if screen.At.Given && q.Range.From.Given && q.Range.From.Seconds > screen.At.Seconds {
+		return nil
 	}
-	return result, result.fill(ctx, backend, periodOf(&screen, &r, columns), columns, protocol.PageLimit(r.Limit, MaxRows, MaxRows))
+	period, limit := periodOf(screen, &q, columns), protocol.PageLimit(q.Limit, MaxRows, MaxRows)
+	if err := r.readReports(ctx, backend, period, columns, limit); err != nil {
+		return err
+	}
+	r.fill(period.IDs, columns, limit)
+	return nil
+}
+
+// findSubject stores the screen's row of a subject in r.row. It returns the definition that has
+// given this row, and the catalog.
+func (r *Result) findSubject(ctx context.Context, backend operation.Handler, named *protocol.Screen,
+	subject string) (*protocol.Screen, *protocol.Catalog, error) {
+	run := func(screen protocol.Screen) error {
+		screen.Only, screen.Offset, screen.Limit, screen.Notices = []string{subject}, protocol.All, 1, false
+		return backend.Screen(ctx, &screen, &r.row)
+	}
+	// A node has a sheet only for a screen that is run by its name. That comes first, because an
+	// event loop must not even resolve a large screen. Resolving explains a rejection better.
+	rejection := run(*named)
+	if rejection != nil && !errors.Is(rejection, protocol.ErrBadRequest) {
+		return nil, nil, rejection
+	}
+	var resolved protocol.Resolution
+	err := backend.Read(ctx, protocol.OpResolve, &protocol.Resolve{Request: protocol.Backtest{Screen: *named}}, &resolved)
+	if err == nil && len(resolved.Request.Dates) > 0 {
+		err = publicError(protocol.CodeBadRequest, "saved: a screen at many dates has no history")
+	}
+	if err = cmp.Or(err, rejection); err != nil {
+		return nil, nil, err
+	}
+	screen, catalog := &resolved.Request.Screen, new(protocol.Catalog)
+	if err := backend.Catalog(ctx, catalog); err != nil {
+		return nil, nil, err
+	}
+	// The subject and the columns must come from one definition, which another may have replaced.
+	if catalog.Version > min(resolved.Applied, r.row.Applied) || catalog.Applied < max(resolved.Applied, r.row.Applied) {
+		err = run(*screen)
+	}
+	if err == nil && len(r.row.Rows) == 0 {
+		err = errNoSubject
+	}
+	return screen, catalog, err
 }
 
 // periodOf returns the query for some columns, which sees no report that the screen cannot see.
@@ -103,47 +150,68 @@ func periodOf(screen *protocol.Screen, r *Request, columns []column) *protocol.P
 	return q
 }
 
-// fill reads the newest rows of a query.
-func (r *Result) fill(ctx context.Context, backend operation.Handler, q *protocol.Period, columns []column, limit int) error {
-	var reports protocol.Result
+// readReports reads at least the newest rows of a query into r.reports, and one further row if
+// there is one. It sets r.More instead of reading that row of a formula.
+func (r *Result) readReports(ctx context.Context, backend operation.Handler, q *protocol.Period, columns []column, limit int) error {
+	if q.Range == (protocol.Range{}) && limit < protocol.MaxRecentLimit {
+		// A chart shows the end of a series that may be far longer.
+		recent := &protocol.Recent{View: q.View, Subjects: q.Subjects, Limit: limit + 1, Adjusted: q.Adjusted}
+		err := backend.Query(ctx, recent, &r.reports)
+		// Its limit counts reports, of which a date may have several.
+		if err != nil || len(r.reports.Heads) <= limit || rowsUpTo(r.reports.Heads, limit) < len(r.reports.Heads) {
+			return err
+		}
+	}
 	// A formula is computed for every report in the range, so first find where the rows begin.
 	if slices.ContainsFunc(columns, func(c column) bool { return c.isFormula }) {
 		dates := *q
 		dates.IDs, dates.Adjusted = []string{protocol.ReportDateField}, false
-		if err := backend.Query(ctx, &dates, &reports); err != nil {
+		if err := backend.Query(ctx, &dates, &r.reports); err != nil {
 			return err
 		}
-		if rows := visibleRows(reports.Heads); len(rows) > limit {
-			q.Range.From, r.More = protocol.At(reports.Heads[rows[limit-1]].ReportDate), true
-		}
-		reports.Reset()
-	}
-	if err := backend.Query(ctx, q, &reports); err != nil {
-		return err
-	}
-	rows := visibleRows(reports.Heads)
-	if r.Applied = reports.Applied; len(rows) > limit {
-		rows, r.More = rows[:limit], true
-	}
-	for _, row := range rows {
-		r.Dates = append(r.Dates, reports.Heads[row].ReportDate)
-	}
-	for i, c := range columns {
-		at := slices.Index(q.IDs, c.id)
-		for _, row := range rows {
-			r.Columns[i].Numbers = append(r.Columns[i].Numbers, reports.Value(row, at))
+		if end := rowsUpTo(r.reports.Heads, limit); end < len(r.reports.Heads) {
+			q.Range.From, r.More = protocol.At(r.reports.Heads[end-1].ReportDate), true
 		}
 	}
-	return nil
+	return backend.Query(ctx, q, &r.reports)
 }
 
-// visibleRows returns the first row of each report date. That is the report which a screen uses;
-// the others have other report types (docs/internals/spec/semantics.md, rules 4, 17).
-func visibleRows(heads []protocol.Head) (rows []int) {
-	for i := range heads {
-		if i == 0 || heads[i].ReportDate != heads[i-1].ReportDate {
-			rows = append(rows, i)
+// fill sets the rows from the newest reports. ids names the columns of r.reports.
+func (r *Result) fill(ids []string, columns []column, limit int) {
+	heads := r.reports.Heads[:rowsUpTo(r.reports.Heads, limit)]
+	r.Applied, r.More = r.reports.Applied, r.More || len(heads) < len(r.reports.Heads)
+	for row := range heads {
+		if !beginsDate(heads, row) {
+			continue
+		}
+		// The values stay in place unless an earlier date had several reports.
+		if kept := len(r.Dates); kept < row {
+			for c := range ids {
+				values := r.reports.Column(c)
+				values[kept] = values[row]
+			}
+		}
+		r.Dates = append(r.Dates, heads[row].ReportDate)
+	}
+	for i, c := range columns {
+		r.Columns[i].Numbers = r.reports.Column(slices.Index(ids, c.id))[:len(r.Dates)]
+	}
+}
+
+// beginsDate reports whether a row is the first of its report date. That is the report which a
+// screen uses. The others have other report types (docs/internals/spec/semantics.md, rules 4, 17).
+func beginsDate(heads []protocol.Head, row int) bool {
+	return row == 0 || heads[row].ReportDate != heads[row-1].ReportDate
+}
+
+// rowsUpTo returns how many rows belong to the first so many report dates.
+func rowsUpTo(heads []protocol.Head, dates int) int {
+	for row := range heads {
+		if beginsDate(heads, row) {
+			if dates--; dates < 0 {
+				return row
+			}
 		}
 	}
-	return rows
+	return len(heads)
 }

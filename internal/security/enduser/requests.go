@@ -20,14 +20,14 @@ func Same(a, b protocol.Message) bool {
 
 // Screen returns the screen to run for a request, or why the user may not send it. The parameters
 // and the sort depend on the definition, so the node that resolves the screen checks them.
-func (u *User) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
-	rows := u.Limits().Rows
+func (g *Grant) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
+	rows := g.Rows
 	allowed := protocol.Screen{Saved: q.Saved, Params: q.Params, Sort: q.Sort, Subjects: q.Subjects, Offset: q.Offset, Limit: q.Limit, Notices: q.Notices,
 		Filters: q.Filters, Select: q.Select}
 	switch {
 	case q.Saved == "":
 		return nil, publicError(protocol.CodeForbidden, "saved: an end user may run only saved screens")
-	case !slices.Contains(u.screens, q.Saved):
+	case !slices.Contains(g.Screens, q.Saved):
 		return nil, publicError(protocol.CodeForbidden, "saved: the token does not name the screen %.80q", q.Saved)
 	case !Same(q, &protocol.Backtest{Screen: allowed}):
 		return nil, publicError(protocol.CodeForbidden, "an end user may set only saved, params, filters, select, sort, offset, limit, cursor, notices and universe.subjects")
@@ -43,31 +43,31 @@ func (u *User) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
 }
 
 // History returns the screen whose past rows a request may read, or why the user may not send it.
-func (u *User) History(saved, subject string, params protocol.Params) (*protocol.Screen, error) {
-	if saved == "" || !slices.Contains(u.history, any(saved)) {
+func (g *Grant) History(saved, subject string, params protocol.Params) (*protocol.Screen, error) {
+	if saved == "" || !slices.Contains(g.Histories, saved) {
 		return nil, publicError(protocol.CodeForbidden, "saved: the token's claim history is not a list that names the screen %.80q", saved)
 	}
-	return &protocol.Screen{Saved: saved, Params: params, Only: []string{subject}, EndUserRows: u.Limits().Rows}, nil
+	return &protocol.Screen{Saved: saved, Params: params, Only: []string{subject}, EndUserRows: g.Rows}, nil
 }
 
 // Granted returns a request for each saved screen that the token names in either claim.
-func (u *User) Granted() (requests []protocol.Screen) {
-	names := slices.Clone(u.screens)
-	for _, claimed := range u.history {
-		if name, ok := claimed.(string); ok && !slices.Contains(names, name) {
+func (g *Grant) Granted() (requests []protocol.Screen) {
+	names := slices.Clone(g.Screens)
+	for _, name := range g.Histories {
+		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
 	for _, name := range names {
 		if name != "" { // A request without a name would be a screen of all subjects.
-			requests = append(requests, protocol.Screen{Saved: name, EndUserRows: u.Limits().Rows})
+			requests = append(requests, protocol.Screen{Saved: name, EndUserRows: g.Rows})
 		}
 	}
 	return requests
 }
 
 // Watch returns the watch of a query, or why the user may not open it.
-func (u *User) Watch(query protocol.Message) (*protocol.Watch, error) {
+func (g *Grant) Watch(query protocol.Message) (*protocol.Watch, error) {
 	q, ok := query.(*protocol.Screen)
 	switch {
 	case !ok:
@@ -75,7 +75,7 @@ func (u *User) Watch(query protocol.Message) (*protocol.Watch, error) {
 	case q.Notices:
 		return nil, publicError(protocol.CodeBadRequest, "notices: a watch has none")
 	}
-	q, err := u.Screen(&protocol.Backtest{Screen: *q})
+	q, err := g.Screen(&protocol.Backtest{Screen: *q})
 	if err != nil {
 		return nil, err
 	}

@@ -70,20 +70,16 @@ func IsToken(bearer []byte) bool { return bytes.Count(bearer, []byte(".")) == 2 
 
 // User is the holder of a valid token. It is immutable.
 type User struct {
+	*Grant
 	authority *Authority
 	name      string
 	account   *account
-	screens   []string
-	history   []any
 	expires   time.Time
 	secret    *secret
 }
 
 // Name returns the name for logs and cursors. It differs from every name in a users file.
 func (u *User) Name() string { return u.name }
-
-// Screens returns the saved screens that the token names. The caller must not change them.
-func (u *User) Screens() []string { return u.screens }
 
 // Limits returns the limits of the user.
 func (u *User) Limits() Limits { return u.authority.accounts.limits }
@@ -105,9 +101,8 @@ func (a *Authority) parse(token string, secrets []*secret, from auth.Client) (_ 
 	for _, s := range secrets {
 		var c claims
 		if _, err = parser.ParseWithClaims(token, &c, func(*jwt.Token) (any, error) { return s.key, nil }); err == nil {
-			history, _ := c.History.([]any)
-			return User{authority: a, name: namePrefix + c.Subject, screens: c.Screens, history: history,
-				expires: c.ExpiresAt.Time, secret: s}, nil
+			grant := &Grant{Rows: a.accounts.limits.Rows, Screens: c.Screens, Histories: namesIn(c.History)}
+			return User{Grant: grant, authority: a, name: namePrefix + c.Subject, expires: c.ExpiresAt.Time, secret: s}, nil
 		}
 		if !errors.Is(err, jwt.ErrTokenSignatureInvalid) {
 			break

@@ -23,7 +23,7 @@ func cachedToken(t *testing.T, a *Authority, secret string) string {
 	check(t, err)
 	cached, err := Verify(a, token, auth.Client{})
 	check(t, err)
-	if a.verified.users.Len() != before+1 || &cached.screens[0] != &parsed.screens[0] || cached.account != parsed.account {
+	if a.verified.users.Len() != before+1 || cached.Grant != parsed.Grant || cached.account != parsed.account {
 		t.Fatalf("the second request has the user %+v, and the first has %+v", cached, parsed)
 	}
 	return token

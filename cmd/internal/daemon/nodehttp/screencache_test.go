@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/golang-jwt/jwt/v5"
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/client"
@@ -47,7 +48,7 @@ func (s *screener) must(err error) {
 
 func openScreener(t *testing.T) *screener {
 	s := &screener{t: t, began: time.Now(), secrets: filepath.Join(t.TempDir(), "secrets"), tokens: map[string]string{"stranger": "a.b.c"}}
-	o := server.Options{Dir: "data", Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler), Catalog: []protocol.Table{
+	o := server.Options{Dir: "data", Listen: "127.0.0.1:0", HTTP: "127.0.0.1:1", Logger: slog.New(slog.DiscardHandler), Catalog: []protocol.Table{
 		{Number: 1, Name: "finance", Indicators: []protocol.Indicator{{ID: "a"}, {ID: "b"}}},
 		{Number: 2, Name: "px", MarketZone: "Asia/Tokyo", Indicators: []protocol.Indicator{{ID: "close"}}}}}
 	o.Store.FS, o.Engine.Clock, o.Log.Now = vfs.NewMem(), s, s.Now
@@ -64,6 +65,9 @@ func openScreener(t *testing.T) *screener {
 		s.tokens[name], err = enduser.Sign(secret, name, time.Now().Add(time.Hour), screen)
 		s.must(err)
 	}
+	charts := jwt.MapClaims{"sub": "charts", "aud": "kamaitachi", "exp": time.Now().Add(time.Hour).Unix(), "screens": []string{}, "history": []string{"top"}}
+	s.tokens["charts"], err = jwt.NewWithClaims(jwt.SigningMethodHS256, charts).SignedString(secret)
+	s.must(err)
 	s.must(os.WriteFile(s.secrets, secret, 0o600))
 	s.guard, err = auth.Open(users, nil)
 	s.must(err)
@@ -86,7 +90,7 @@ func (s *screener) tick(shift int) {
 }
 
 func (s *screener) save(where string) {
-	top := protocol.Screen{Where: where, Columns: []protocol.ScreenColumn{{As: "place", Of: "rank(close)"}, {As: "recent", Of: "px.close within 5d"}}}
+	top := protocol.Screen{Where: where, Columns: []protocol.ScreenColumn{{As: "place", Of: "rank(close)"}, {As: "recent", Of: "px.close within 5d"}, {Of: "close"}}}
 	_, err := s.PutTables(s.t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "px", Screens: []protocol.SavedScreen{{Name: "top", Screen: top}}}}})
 	s.must(err)
 }
