@@ -63,8 +63,8 @@ func (e *exchange) passable() bool {
 // passScreen gives the body of a screen or a history to a Forwarder.
 func (f *forwarding) passScreen(via Forwarder) progress {
 	x, r := f.x, &f.x.request
-	// The endpoint reports an error of these steps. A node would decline a cursor, and does not know
-	// whether the gateway is behind.
+	// The endpoint reports an error of these steps. A node would decline a cursor, and does not
+	// know whether the gateway is behind.
 	_, err := x.prepare()
 	if err != nil || r.form != formJSON || x.writer.stale != nil || bytes.Contains(r.body(), []byte(`"cursor"`)) {
 		return f.decline()

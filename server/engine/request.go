@@ -170,6 +170,30 @@ func (r *request) query(rt *derived.Root, sc *scratch, j *scatter.Job, response 
 	return sc.engine.query(rt, sc, r.message.(protocol.Query), response)
 }
 
+// fromSheet serves a request for a saved screen at one date from the screen's sheet, if it can. The
+// cost of a saved screen is not known in advance, so an event loop serves it in no other way.
+func (r *request) fromSheet(rt *derived.Root, sc *scratch, j *scatter.Job) (served bool, err error) {
+	q, isScreen := r.message.(*protocol.Screen)
+	if !isScreen || q.Saved == "" || j != nil || r.portfolio {
+		return false, nil
+	}
+	if q.Notices {
+		sc.outset.note(sc.engine)
+	}
+	p := screen.Plan{Session: sc.beginScreen(rt)}
+	defer p.Session.End()
+	page := r.response.(*protocol.ScreenResult)
+	if served, err = p.ScreenFromSheet(q, r.memo != nil, page); served {
+		page.SetRenamed(rt.Renamed(listedByScreen(q)))
+		if r.memo != nil {
+			r.memo.State = nil
+		}
+	} else if err == nil && sc.quick {
+		err = ErrExpensive
+	}
+	return served, err
+}
+
 // screening executes a screen, or a request of its kind.
 func (r *request) screening(rt *derived.Root, sc *scratch, j *scatter.Job, asked protocol.Screening) (err error) {
 	const manyColumns = 1_000 // compiling them takes tens of milliseconds

@@ -10,7 +10,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/scatter"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
@@ -56,30 +55,6 @@ func fillSaved(rt *derived.Root, sc *scratch, q protocol.Screening) (protocol.Sc
 		return nil, err
 	}
 	return own, nil
-}
-
-// fromSheet serves a request for a saved screen at one date from the screen's sheet, if it can. The
-// cost of a saved screen is not known in advance, so an event loop serves it in no other way.
-func (r *request) fromSheet(rt *derived.Root, sc *scratch, j *scatter.Job) (served bool, err error) {
-	q, isScreen := r.message.(*protocol.Screen)
-	if !isScreen || q.Saved == "" || j != nil || r.portfolio {
-		return false, nil
-	}
-	if q.Notices {
-		sc.outset.note(sc.engine)
-	}
-	p := screen.Plan{Session: sc.beginScreen(rt)}
-	defer p.Session.End()
-	page := r.response.(*protocol.ScreenResult)
-	if served, err = p.ScreenFromSheet(q, r.memo != nil, page); served {
-		page.SetRenamed(rt.Renamed(listedByScreen(q)))
-		if r.memo != nil {
-			r.memo.State = nil
-		}
-	} else if err == nil && sc.quick {
-		err = ErrExpensive
-	}
-	return served, err
 }
 
 // notSaved rejects a saved screen in a kind of request that cannot run one.

@@ -29,8 +29,8 @@ type KeyUsage struct {
 	Tables []int
 	// Sources lists where a computed key can come from. It is nil for a literal key.
 	Sources []KeySource
-	// ID is equal in all queries of one catalog and table that have this call. It is set only if the
-	// call's whole path is inside formulas, whose text does not depend on the query.
+	// ID is equal in all queries of one catalog and table that have this call. It is set only if
+	// the call's whole path is inside formulas, whose text does not depend on the query.
 	ID unique.Handle[string]
 
 	// program computes the key.

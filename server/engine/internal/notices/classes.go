@@ -18,11 +18,11 @@ import (
 
 // Sheet stores what the rules have found for all requests of one saved screen, on one root.
 type Sheet interface {
-	// Classes returns stored classes, or calls find with all subjects that a scope can have. If that
-	// is too much work for the query, it records an error in the reader, and returns nil.
+	// Classes returns stored classes, or calls find with all subjects that a scope can have. If
+	// that is too much work for the query, it records an error in the reader, and returns nil.
 	Classes(id ClassesID, find func(subjects []ChunkRows) []Class) []Class
-	// MayRead reports whether the query may read the reports of so many subjects. If not, it records
-	// an error in the reader.
+	// MayRead reports whether the query may read the reports of so many subjects. If not, it
+	// records an error in the reader.
 	MayRead(subjects int) bool
 }
 

@@ -150,8 +150,8 @@ type sheetEntry struct {
 }
 
 // load returns the sheet of the query's root, or nil.
-func (e sheetEntry) load() *sheet {
-	if v := e.views[0].Load(); v != nil && v.version == e.stamp {
+func (s sheetEntry) load() *sheet {
+	if v := s.views[0].Load(); v != nil && v.version == s.stamp {
 		v.use()
 		return v.sheet
 	}
@@ -159,28 +159,28 @@ func (e sheetEntry) load() *sheet {
 }
 
 // isOutdated reports whether a newer root than the query's has a sheet.
-func (e sheetEntry) isOutdated() bool {
-	v := e.views[0].Load()
-	return v != nil && v.version > e.stamp
+func (s sheetEntry) isOutdated() bool {
+	v := s.views[0].Load()
+	return v != nil && v.version > s.stamp
 }
 
 // store adds the parts of a sheet to those that other queries have stored for the same root. A
 // sheet that becomes too large is replaced by a refusal.
-func (e sheetEntry) store(filled *sheet) {
+func (s sheetEntry) store(filled *sheet) {
 	for {
-		previous := e.views[0].Load()
-		v := &columnView{slot: &e.views[0], version: e.stamp, sheet: filled}
-		if previous != nil && previous.version > e.stamp {
+		previous := s.views[0].Load()
+		v := &columnView{slot: &s.views[0], version: s.stamp, sheet: filled}
+		if previous != nil && previous.version > s.stamp {
 			return
 		}
-		if previous != nil && previous.version == e.stamp {
+		if previous != nil && previous.version == s.stamp {
 			v.sheet = previous.sheet.merged(filled)
 		}
-		if !e.cache.fitsSheet(v.sheet.bytes()) {
+		if !s.cache.fitsSheet(v.sheet.bytes()) {
 			v.sheet = &sheet{refused: true}
 		}
 		v.use()
-		if e.cache.publish(v, previous) {
+		if s.cache.publish(v, previous) {
 			return
 		}
 	}
@@ -217,10 +217,10 @@ type sheetDemand struct {
 }
 
 // note counts a request, and reports whether its root or the root before has had enough requests.
-func (d *sheetDemand) note(stamp uint64, enough int64) bool {
-	if seen := d.stamp.Load(); seen < stamp && d.stamp.CompareAndSwap(seen, stamp) {
-		d.previous.Store(d.current.Swap(0))
+func (s *sheetDemand) note(stamp uint64, enough int64) bool {
+	if seen := s.stamp.Load(); seen < stamp && s.stamp.CompareAndSwap(seen, stamp) {
+		s.previous.Store(s.current.Swap(0))
 	}
 	// Further requests only read the count, since other CPUs share its cache line.
-	return d.current.Load() >= enough || d.current.Add(1) >= enough || d.previous.Load() >= enough
+	return s.current.Load() >= enough || s.current.Add(1) >= enough || s.previous.Load() >= enough
 }

@@ -57,23 +57,23 @@ type sheetFindings struct {
 }
 
 // Classes implements notices.Sheet.
-func (f *sheetFindings) Classes(id notices.ClassesID, find func(subjects []notices.ChunkRows) []notices.Class) []notices.Class {
-	for _, from := range [...]*sheet{f.sheet, {classes: f.added}} {
+func (s *sheetFindings) Classes(id notices.ClassesID, find func(subjects []notices.ChunkRows) []notices.Class) []notices.Class {
+	for _, from := range [...]*sheet{s.sheet, {classes: s.added}} {
 		if found := from.findClasses(id); found != nil {
 			return found.List
 		}
 	}
-	if !f.universe.budget.Spend(exceedsQuickSpare) {
+	if !s.universe.budget.Spend(exceedsQuickSpare) {
 		return nil
 	}
-	list := find(f.sheet.members.widest)
-	f.added = append(f.added, notices.Classes{ID: id, List: list})
+	list := find(s.sheet.members.widest)
+	s.added = append(s.added, notices.Classes{ID: id, List: list})
 	return list
 }
 
 // MayRead implements notices.Sheet.
-func (f *sheetFindings) MayRead(subjects int) bool {
+func (s *sheetFindings) MayRead(subjects int) bool {
 	// An event loop may read the reports of a page, or of a short list.
 	const maxQuickSubjects = 128
-	return subjects <= maxQuickSubjects || f.universe.budget.Spend(exceedsQuickSpare)
+	return subjects <= maxQuickSubjects || s.universe.budget.Spend(exceedsQuickSpare)
 }

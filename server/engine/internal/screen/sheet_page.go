@@ -29,24 +29,24 @@ type sheetReader struct {
 	findings    sheetFindings
 }
 
-// findColumns sets r.columns, and reports whether the sheet has all of them.
-func (r *sheetReader) findColumns(found *sheet, q *sheetQuery) bool {
-	r.columns = r.columns[:0]
+// findColumns sets s.columns, and reports whether the sheet has all of them.
+func (s *sheetReader) findColumns(found *sheet, q *sheetQuery) bool {
+	s.columns = s.columns[:0]
 	for _, id := range q.columns {
 		c := found.column(id)
 		if c == nil {
 			return false
 		}
-		r.columns = append(r.columns, c)
+		s.columns = append(s.columns, c)
 	}
 	return true
 }
 
 // end drops the references to the request and the sheet.
-func (r *sheetReader) end() {
-	r.request.end()
-	clear(r.columns[:cap(r.columns)])
-	r.findings = sheetFindings{}
+func (s *sheetReader) end() {
+	s.request.end()
+	clear(s.columns[:cap(s.columns)])
+	s.findings = sheetFindings{}
 }
 
 // sheetKeys presents the sort keys of a sheet in one chunk, as the results of a program would.
@@ -56,13 +56,13 @@ type sheetKeys struct {
 }
 
 // Type implements sortTypes.
-func (k *sheetKeys) Type(key int) expr.Type { return k.columns[key].typ }
+func (s *sheetKeys) Type(key int) expr.Type { return s.columns[key].typ }
 
 // Numbers implements sortValues.
-func (k *sheetKeys) Numbers(key int) []float64 { return k.columns[key].chunks[k.chunk].numbers }
+func (s *sheetKeys) Numbers(key int) []float64 { return s.columns[key].chunks[s.chunk].numbers }
 
 // Texts implements sortValues.
-func (k *sheetKeys) Texts(key int) []string { return k.columns[key].chunks[k.chunk].texts.Texts() }
+func (s *sheetKeys) Texts(key int) []string { return s.columns[key].chunks[s.chunk].texts.Texts() }
 
 // maxQuickSheet limits the work of reading a sheet on an event loop to about 0.3 ms. The unit is a
 // test of one chunk, a candidate to sort, or a value to print.
@@ -162,14 +162,14 @@ func (s *Session) readChunk(m *sheetMembers, q *sheetQuery, chunk int, listed ex
 
 // testFilters returns the conjunction of the request's filters in a chunk that has members. Their
 // columns begin at the index first.
-func (r *sheetReader) testFilters(first, chunk int) expr.Truth {
+func (s *sheetReader) testFilters(first, chunk int) expr.Truth {
 	all := expr.Truth{True: expr.FirstBits(model.ChunkRows)}
-	for i := range r.request.tests {
+	for i := range s.request.tests {
 		var t expr.Truth
-		if values := &r.columns[first+i].chunks[chunk]; values.texts != nil {
-			t = values.texts.In(r.request.Filters[i].In)
+		if values := &s.columns[first+i].chunks[chunk]; values.texts != nil {
+			t = values.texts.In(s.request.Filters[i].In)
 		} else {
-			t.True = r.request.tests[i].InRange(values.numbers)
+			t.True = s.request.tests[i].InRange(values.numbers)
 			t.False = values.present.AndNot(t.True)
 		}
 		all = expr.Truth{True: all.True.And(t.True), False: all.False.Or(t.False)}
@@ -178,15 +178,15 @@ func (r *sheetReader) testFilters(first, chunk int) expr.Truth {
 }
 
 // copyTo copies the values of some members to a result column that has been sized for them.
-func (c *sheetColumn) copyTo(dst *protocol.ScreenValues, numbers []uint32) {
+func (s *sheetColumn) copyTo(dst *protocol.ScreenValues, numbers []uint32) {
 	// The sets of all rows share one allocation.
 	var texts []string
-	if c.typ == expr.Set {
+	if s.typ == expr.Set {
 		texts = make([]string, 0, len(numbers))
 	}
 	for i, number := range numbers {
-		chunk, row := &c.chunks[number>>model.ChunkBits], int(number&model.ChunkMask)
-		switch c.typ {
+		chunk, row := &s.chunks[number>>model.ChunkBits], int(number&model.ChunkMask)
+		switch s.typ {
 		case expr.Text:
 			dst.Texts[i] = chunk.texts.Texts()[row]
 		case expr.Set:

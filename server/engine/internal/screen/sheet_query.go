@@ -93,48 +93,48 @@ type sheetRequest struct {
 
 // scan validates the values of a request, and encodes its form. It reports false if the request
 // cannot read a sheet.
-func (r *sheetRequest) scan(q *protocol.Screen) bool {
+func (s *sheetRequest) scan(q *protocol.Screen) bool {
 	hasTwoLists := len(q.Only) > 0 && len(q.Subjects) > 0
 	// Resolving shortens the page of a list that exceeds an end user's limit.
 	listIsCapped := q.EndUserRows > 0 && q.Named() > q.EndUserRows
 	if hasTwoLists || listIsCapped {
 		return false
 	}
-	filters := r.form.Filters[:0]
-	r.Screen, r.form, r.tests = q, *q, r.tests[:0]
-	r.form.Filters = filters
+	filters := s.form.Filters[:0]
+	s.Screen, s.form, s.tests = q, *q, s.tests[:0]
+	s.form.Filters = filters
 	for i := range q.Filters {
 		test, err := filterTest(&q.Filters[i])
 		if err != nil || q.Filters[i].Contains != "" {
 			return false
 		}
-		r.tests = append(r.tests, test)
-		r.form.Filters = append(r.form.Filters, placeholder(&q.Filters[i]))
+		s.tests = append(s.tests, test)
+		s.form.Filters = append(s.form.Filters, placeholder(&q.Filters[i]))
 	}
 	if len(q.Only) > 0 {
-		r.form.Only = placeholderList
+		s.form.Only = placeholderList
 	}
 	if len(q.Subjects) > 0 {
-		r.form.Subjects = placeholderList
+		s.form.Subjects = placeholderList
 	}
 	// The encoding has every field, so a new field of a request is part of its form.
-	r.key = r.form.AppendTo(append(r.key[:0], byte(sheetKind)))
+	s.key = s.form.AppendTo(append(s.key[:0], byte(sheetKind)))
 	return true
 }
 
 // list returns the keys of the subjects to which the request limits its rows, if any.
-func (r *sheetRequest) list() []string {
-	if len(r.Only) > 0 {
-		return r.Only
+func (s *sheetRequest) list() []string {
+	if len(s.Only) > 0 {
+		return s.Only
 	}
-	return r.Subjects
+	return s.Subjects
 }
 
 // end drops the references to the request.
-func (r *sheetRequest) end() {
-	clear(r.tests)
-	clear(r.form.Filters)
-	r.Screen, r.form = nil, protocol.Screen{Filters: r.form.Filters[:0]}
+func (s *sheetRequest) end() {
+	clear(s.tests)
+	clear(s.form.Filters)
+	s.Screen, s.form = nil, protocol.Screen{Filters: s.form.Filters[:0]}
 }
 
 // findSheetQuery returns how a request for a saved screen reads its sheet, or nil if it cannot. A
@@ -164,18 +164,18 @@ func (s *Session) findSheetQuery(q *protocol.Screen) *sheetQuery {
 }
 
 // isCurrent reports whether resolving the request today would give the same screen.
-func (q *sheetQuery) isCurrent(u *universe) bool {
-	return !q.resolvedOn.Given || q.resolvedOn.Seconds == u.Host.Today(q.slot)
+func (s *sheetQuery) isCurrent(u *universe) bool {
+	return !s.resolvedOn.Given || s.resolvedOn.Seconds == u.Host.Today(s.slot)
 }
 
 // suits reports whether the query can read a sheet of a root.
-func (q *sheetQuery) suits(names screenCatalog) bool {
+func (s *sheetQuery) suits(names screenCatalog) bool {
 	rt := names.root
-	if q.unsuited || rt.AnyPartial(q.reads.Tables) {
+	if s.unsuited || rt.AnyPartial(s.reads.Tables) {
 		return false
 	}
 	// The usages assume that these subjects exist, and a sheet has no reaches (audit_reaches.go).
-	return !q.screen.Notices || !names.lacksAnySubject(q.reads.Subjects) && !needsReaches(rt, q.usages, q.reads.Tables)
+	return !s.screen.Notices || !names.lacksAnySubject(s.reads.Subjects) && !needsReaches(rt, s.usages, s.reads.Tables)
 }
 
 // prepareSheetQuery resolves and compiles the encoded form of a request. It returns the entry for
@@ -216,71 +216,70 @@ func (s *Session) prepareSheetQuery(encodedForm []byte) *screenProgram {
 
 // compile checks the resolved screen as the ordinary plan does, and notes what it reads. It makes
 // the cache entry depend on all that the programs depend on.
-func (q *sheetQuery) compile(form *protocol.Screen, entry *screenProgram, names screenCatalog, programs *screenPrograms,
+func (s *sheetQuery) compile(form *protocol.Screen, entry *screenProgram, names screenCatalog, programs *screenPrograms,
 	budget *budgetTracker) error {
 	// The usages refer to the constants of the compiler, so it is not the session's.
 	c := &compiler{programs: programs, root: names.root}
-	if err := c.CheckParams(&q.screen); err != nil {
+	if err := c.CheckParams(&s.screen); err != nil {
 		return err
 	}
-	program, err := c.compileScreen(&q.screen, names, budget)
+	program, err := c.compileScreen(&s.screen, names, budget)
 	if err != nil {
 		return err
 	}
 	independent := true
-	q.rowsAreIndependent = true
-	q.reads.AddTables(program.reads().Tables...)
+	s.rowsAreIndependent = true
+	s.reads.AddTables(program.reads().Tables...)
 	for _, p := range [...]*screenProgram{program, c.narrowing.among.program} {
 		if p == nil {
 			continue
 		}
 		entry.addNamesOf(p)
-		q.reads.Add(p.reads())
+		s.reads.Add(p.reads())
 		independent = independent && !p.acrossUniverse()
-		q.rowsAreIndependent = q.rowsAreIndependent && p.rowsAreIndependent()
+		s.rowsAreIndependent = s.rowsAreIndependent && p.rowsAreIndependent()
 		// A cross-section needs the definition of the universe on other days. With odd report
 		// types, a column has other values in a filter than in the result (spans.go).
 		hasOddTypes := func(use expr.SpanUse) bool { return len(names.root.OddTypes(use.Table.Slot)) > 0 }
-		q.unsuited = q.unsuited || p.picks.HasSections() || p.shows.HasSections() || slices.ContainsFunc(p.spans, hasOddTypes)
+		s.unsuited = s.unsuited || p.picks.HasSections() || p.shows.HasSections() || slices.ContainsFunc(p.spans, hasOddTypes)
 	}
-	q.listIsUniverse = independent && form.Named() > 0
+	s.listIsUniverse = independent && form.Named() > 0
 	// Functions of the universe would differ for each list that replaces the universe.
-	q.unsuited = q.unsuited || !independent && len(form.Subjects) > 0
-	q.cost, q.directions = c.cost(program), c.sorts
-	q.listColumns()
-	q.identifySheet(form)
-	if !q.screen.Notices {
+	s.unsuited = s.unsuited || !independent && len(form.Subjects) > 0
+	s.cost, s.directions = c.cost(program), c.sorts
+	s.listColumns()
+	s.identifySheet(form)
+	if !s.screen.Notices {
 		return nil
 	}
-	q.formats = program.formats
-	if names.lacksAnySubject(q.reads.Subjects) {
+	s.formats = program.formats
+	if names.lacksAnySubject(s.reads.Subjects) {
 		// The usages will change when the subject is created, so the query must not be cached.
 		return errUnknownSubject
 	}
-	if q.usages, err = c.usages(&q.screen, program, names, nil); err == nil {
-		entry.bytes = expr.KeyProgramBytes(q.usages)
+	if s.usages, err = c.usages(&s.screen, program, names, nil); err == nil {
+		entry.bytes = expr.KeyProgramBytes(s.usages)
 	}
 	return err
 }
 
 var errUnknownSubject = protocol.Errorf(protocol.CodeNotFound, "a formula names a subject that does not exist")
 
-// listColumns sets q.columns.
-func (q *sheetQuery) listColumns() {
-	s := &q.screen
-	for i := range resultWidth(s) {
-		q.columns = append(q.columns, unique.Make(columnSource{text: resultName(s, i)}))
+// listColumns sets s.columns.
+func (s *sheetQuery) listColumns() {
+	for i := range resultWidth(&s.screen) {
+		s.columns = append(s.columns, unique.Make(columnSource{text: resultName(&s.screen, i)}))
 	}
-	for i := range s.Filters {
-		q.columns = append(q.columns, unique.Make(columnSource{text: s.Filters[i].Column}))
+	for _, filter := range s.screen.Filters {
+		s.columns = append(s.columns, unique.Make(columnSource{text: filter.Column}))
 	}
-	for _, key := range s.Sort {
-		q.columns = append(q.columns, unique.Make(columnSource{text: key.Of, isKey: true}))
+	for _, key := range s.screen.Sort {
+		s.columns = append(s.columns, unique.Make(columnSource{text: key.Of, isKey: true}))
 	}
 }
 
-// identifySheet sets q.sheetKey to the request's form without the fields that only read a sheet.
-func (q *sheetQuery) identifySheet(form *protocol.Screen) {
+// identifySheet sets s.sheetKey to the request's form without the fields that only read a sheet.
+func (s *sheetQuery) identifySheet(form *protocol.Screen) {
 	common := *form
 	common.Filters, common.Select, common.Sort, common.Only = nil, nil, nil, nil
 	common.Offset, common.Limit, common.Notices = 0, 0, false
@@ -288,5 +287,5 @@ func (q *sheetQuery) identifySheet(form *protocol.Screen) {
 	common.Permitted, common.At, common.KnownAt = nil, protocol.Instant{}, protocol.Instant{}
 	// End users have sheets of their own, because they know some columns by other names.
 	common.EndUserRows = min(common.EndUserRows, 1)
-	q.sheetKey = string(common.AppendTo([]byte{byte(boolToInt(q.listIsUniverse))}))
+	s.sheetKey = string(common.AppendTo([]byte{byte(boolToInt(s.listIsUniverse))}))
 }
