@@ -58,8 +58,8 @@ func (t *tradingDay) quote(subjects []int) {
 // anyOf returns so many distinct random subjects.
 func (t *tradingDay) anyOf(n int) []int { return t.rnd.Perm(t.subjects)[:n] }
 
-// screenAll returns the encoded response of a screen that sorts all subjects by each column in turn,
-// so that the columns are read by chunks.
+// screenAll returns the encoded response of a screen that sorts all subjects by each column in
+// turn, so that the columns are read by chunks.
 func (t *tradingDay) screenAll(r engine.Reader, at protocol.Instant, columns ...string) (response []byte) {
 	t.t.Helper()
 	for _, c := range columns {

@@ -50,7 +50,7 @@ type derivation struct {
 	column *derivedColumn
 	// recall is the lookup in the time index. It is inactive if the index is not used.
 	recall timeindex.Recall
-	// views holds the view of each subject that is computed in a list, or the single view of a chunk.
+	// views holds the view of each pending subject of a list, or the single view of a chunk.
 	views []*columnView
 	// onlyMembers is set if a chunk leaves its other rows pending. dst is then a copy of the view.
 	onlyMembers bool

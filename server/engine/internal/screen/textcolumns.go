@@ -105,7 +105,7 @@ func (t *textLookup) chunkTexts(chunk int, key expr.TextKey) *expr.TextColumn {
 	return t.onQueryDay(view)
 }
 
-// onQueryDay returns the texts of a view, or nil if they may have been different on the query's day.
+// onQueryDay returns the texts of a view, or nil if they may differ on the query's day.
 func (t *textLookup) onQueryDay(view *columnView) *expr.TextColumn {
 	if view.dated && t.reader.PastAttributes() {
 		return nil
