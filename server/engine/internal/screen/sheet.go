@@ -208,19 +208,23 @@ func (u *universe) sheetEntry(q *sheetQuery) (entry sheetEntry, ok bool) {
 	return entry, entry.derivedColumn != nil
 }
 
-// sheetDemand counts the requests for a sheet on the two newest roots that had any. A sheet costs
-// more than one request does, so it is filled only if enough requests come between two writes. The
-// counts are approximate, because concurrent requests may overwrite each other's changes.
+// sheetDemand counts the requests for a sheet. A sheet costs more than one request does, so it is
+// filled only if enough requests come between two writes. The counts are approximate, because
+// concurrent requests may overwrite each other's changes.
 type sheetDemand struct {
-	stamp             atomic.Uint64
-	current, previous atomic.Int64
+	// current counts the requests on the root of the stamp.
+	stamp   atomic.Uint64
+	current atomic.Int64
+	// usual is a moving average of the counts of earlier roots that had any request.
+	usual atomic.Int64
 }
 
-// note counts a request, and reports whether its root or the root before has had enough requests.
+// note counts a request, and reports whether its root has had enough requests, or roots usually do.
 func (s *sheetDemand) note(stamp uint64, enough int64) bool {
 	if seen := s.stamp.Load(); seen < stamp && s.stamp.CompareAndSwap(seen, stamp) {
-		s.previous.Store(s.current.Swap(0))
+		s.usual.Store((s.usual.Load() + s.current.Swap(0) + 1) / 2)
 	}
 	// Further requests only read the count, since other CPUs share its cache line.
-	return s.current.Load() >= enough || s.current.Add(1) >= enough || s.previous.Load() >= enough
+	const maxFactor = 2
+	return s.current.Load() >= maxFactor*enough || s.current.Add(1) >= enough || s.usual.Load() >= enough
 }

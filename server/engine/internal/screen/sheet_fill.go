@@ -15,7 +15,7 @@ import (
 func (s *Session) requestsToPay(q *sheetQuery) int64 {
 	const (
 		// A sheet computes its output columns for all members, and a request only for its page.
-		minRequests, columnsPerRequest = 2, 2
+		minRequests, columnsPerRequest = 2, 4
 		// A list costs about rowsPerListed rows of a chunk for each of its subjects, and as much
 		// again for fixedListed further subjects.
 		rowsPerListed, fixedListed = 32, 32
