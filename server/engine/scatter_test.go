@@ -118,6 +118,40 @@ func TestShardsOfALargeMarketEqualAFullCopy(t *testing.T) {
 	}
 }
 
+// A shard must never fill a sheet from its own share, however often a screen is requested.
+func TestSavedScreensOnShardsEqualAFullCopy(t *testing.T) {
+	s := splitMarket(t)
+	tables := []protocol.Table{{Name: "px"}, {Name: "finance"}}
+	var names []string
+	for i := range tables {
+		for j, q := range []protocol.Screen{
+			{Columns: []protocol.ScreenColumn{{Of: "name"}}},
+			{Columns: []protocol.ScreenColumn{{Of: "finance.eps"}}},
+			{Columns: []protocol.ScreenColumn{{Of: "finance.pe"}}},
+			{Among: "px.lot > 2"},
+			{Where: "px.lot > 2"},
+			{Sort: []protocol.ScreenKey{{Of: "px.close"}}},
+			{Columns: []protocol.ScreenColumn{{As: "base", Of: `of("us:0007", px.close)`}}},
+		} {
+			name := fmt.Sprint(tables[i].Name, j)
+			names, tables[i].Screens = append(names, name), append(tables[i].Screens, protocol.SavedScreen{Name: name, Screen: q})
+		}
+	}
+	if _, err := s.Apply(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}}); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
+		for range 4 {
+			if err := oracletest.Ask(s, &protocol.Screen{Saved: name}, nil).Err; err != nil {
+				t.Fatalf("%s: %.2000v", name, err)
+			}
+			if err := oracletest.Ask(s, &protocol.Screen{Saved: name, Only: []string{splitKey(1), splitKey(2)}}, nil).Err; err != nil {
+				t.Fatalf("%s: %.2000v", name, err)
+			}
+		}
+	}
+}
+
 // flakyShards fails calls to the engines of a sharded target.
 type flakyShards struct {
 	s     *sharded

@@ -129,11 +129,12 @@ func TestASheetIsFilledOnlyIfEnoughRequestsComeBetweenWrites(t *testing.T) {
 		return e.Quick().Screen(t.Context(), q, new(protocol.ScreenResult)) == nil
 	}
 	var got []bool
-	for _, requests := range []int{1, 1, 1, 8, 0, 1, 1, 1} {
+	for _, requests := range []int{1, 1, 1, 20, 20, 0, 1, 1, 1, 1, 1} {
 		got = append(got, hasSheetAfter(requests))
 	}
-	// After a busy root, the first request on a worker fills the sheet. An event loop never does.
-	if want := []bool{false, false, false, true, false, true, false, false}; !slices.Equal(got, want) {
+	// For a while after busy roots, the first request on a worker fills the sheet. An event loop
+	// never does.
+	if want := []bool{false, false, false, true, true, false, true, true, false, false, false}; !slices.Equal(got, want) {
 		t.Errorf("the roots have sheets: %v, want %v", got, want)
 	}
 }

@@ -222,7 +222,7 @@ type sheetDemand struct {
 // note counts a request, and reports whether its root has had enough requests, or roots usually do.
 func (s *sheetDemand) note(stamp uint64, enough int64) bool {
 	if seen := s.stamp.Load(); seen < stamp && s.stamp.CompareAndSwap(seen, stamp) {
-		s.usual.Store((s.usual.Load() + s.current.Swap(0) + 1) / 2)
+		s.usual.Store((s.usual.Load() + s.current.Swap(0)) / 2)
 	}
 	// Further requests only read the count, since other CPUs share its cache line.
 	const maxFactor = 2

@@ -171,7 +171,8 @@ func (s *sheetQuery) isCurrent(u *universe) bool {
 // suits reports whether the query can read a sheet of a root.
 func (s *sheetQuery) suits(names screenCatalog) bool {
 	rt := names.root
-	if s.unsuited || rt.AnyPartial(s.reads.Tables) {
+	// The screen's own table decides its universe, even if no expression reads that table.
+	if s.unsuited || rt.Partial(s.slot) || rt.AnyPartial(s.reads.Tables) {
 		return false
 	}
 	// The usages assume that these subjects exist, and a sheet has no reaches (audit_reaches.go).
