@@ -117,12 +117,17 @@ func (m *Mapper) choosePlan(table protocol.Table, columns []sqldb.Column) (*Plan
 
 // strangers returns the columns that nothing gives a use.
 func (m *Mapper) strangers(table *protocol.Table, columns []sqldb.Column, known *record.Cursor) (texts, numbers []string) {
+	var names []string
+	for _, c := range columns {
+		names = append(names, m.ReadAs(c.Name))
+	}
+	tags := m.tagColumns(names)
 	for _, c := range columns {
 		c.Name = m.ReadAs(c.Name)
 		added := known.Definition == m.digest && slices.Contains(descriptiveColumns, c.Name) && !slices.Contains(known.Described, c.Name) &&
 			!m.o.Mapping.Mentions(c.Name)
 		switch {
-		case c.Name == m.o.Watermark || c.Name == m.o.ID || c.Name == m.o.StopOn || slices.Contains(m.tags(), c.Name):
+		case c.Name == m.o.Watermark || c.Name == m.o.ID || c.Name == m.o.StopOn || tags[c.Name] != "":
 		case m.o.Members && (m.o.Mapping.Mentions(c.Name) || dataset.IsMemberColumn(c.Name)):
 		case m.o.Members: // it is ignored only if no other column has vanished
 			numbers = append(numbers, c.Name)

@@ -135,8 +135,11 @@ INSERT INTO bars VALUES (1, '2024-01-02', 1), (2, '2024-01-02', 2)`
 func TestInitFeedsAliasesAndAMerger(t *testing.T) {
 	w := postgres(t, mergerSchema)
 	w.run(0, words("feed init "+w.url), "tags = alias.isin, alias.name_zh")
-	w.launch("-config", w.proposedFile())
+	f := w.launch("-config", w.proposedFile())
 	w.screenEquals("VALUES ('A', 'Alder', 1), ('B', 'Birch', 2)", "bars", "close")
+	if strings.Contains(f.log(), "ignoring the column") {
+		t.Errorf("the feeder warns of a column that it feeds:\n%s", f.log())
+	}
 	w.run(0, words("query subjects -o csv -q US5949181045"), "\nB,Birch,")
 	w.run(0, words("query subjects -o csv -q 赤杨"), "\nA,Alder,")
 
