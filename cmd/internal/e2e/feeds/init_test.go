@@ -120,7 +120,18 @@ func manyColumns() (sql string) {
 	return sql
 }
 
+// quotedBars has bars with a history, and their quotes.
+const quotedBars = twoCompanies + companyBars + `INSERT INTO bars SELECT 1, date '2024-01-01' + n, 5 FROM generate_series(1, 30) n;
+	CREATE TABLE quotes (company_id int PRIMARY KEY REFERENCES companies, price int, quoted_at timestamptz NOT NULL);
+	INSERT INTO quotes VALUES (1, 5, now());`
+
 var postgresProposals = map[string]proposalCase{
+	"bars at a foreign midnight": {`CREATE TABLE t (ticker text, time timestamptz, close int, PRIMARY KEY (ticker, time));
+		INSERT INTO t VALUES ('A', '2024-01-09 00:00+09', 1)`, []string{fed, "\nmarket-zone = ?"}},
+	"a staging table of bars": {quotedBars + "CREATE TABLE a (LIKE bars INCLUDING ALL); INSERT INTO a SELECT * FROM bars LIMIT 1",
+		[]string{"\nquotes = quotes", "\n; [feed a]", "as a staging table does"}},
+	"a copy of bars without a key": {quotedBars + "CREATE TABLE a AS SELECT * FROM bars", []string{"\nquotes = quotes", "\n[feed a]"}},
+	"a copy of quotes":             {quotedBars + "CREATE TABLE new_quotes AS SELECT * FROM quotes", []string{"\nquotes = quotes"}},
 	"chunks": {keyedBars + "CREATE SCHEMA _timescaledb_internal; CREATE TABLE _timescaledb_internal.chunk () INHERITS (t)",
 		[]string{fed, "poll = 30s", "!chunk"}},
 	"a key does not span children": {keyedBars + `CREATE TABLE child () INHERITS (t); INSERT INTO t VALUES ('A', '2024-01-02', 1);

@@ -17,6 +17,8 @@ import (
 const (
 	asksZone = "CHECK: which market-zone"
 	noZone   = "!\nmarket-zone"
+
+	timedBars = "CREATE TABLE t (ticker varchar(9), ts bigint, close int); INSERT INTO t VALUES "
 	// splits has one split for each of twoCompanies, and lacks the column that cancels one.
 	splits = twoCompanies + companyBars + `CREATE TABLE t (company_id int, ex_date date, ratio float8, PRIMARY KEY (company_id, ex_date),
 		FOREIGN KEY (company_id) REFERENCES companies (id)); INSERT INTO t VALUES (1, '2024-01-02', 2), (2, '2024-01-02', 3);`
@@ -58,6 +60,10 @@ var figureProposals = map[string]proposalCase{
 		[]string{"\ntime-zone = Asia/Hong_Kong"}},
 	"UTC midnights keep their day": {`CREATE TABLE t (ticker varchar(9), ts bigint, close int); INSERT INTO t VALUES ('A.US', 1704153600, 1)`,
 		[]string{"\nmarket-zone = America/New_York", "\ntime-zone = UTC"}},
+	"UTC midnights need no zone":    {timedBars + "('A', 1704153600, 1)", []string{asksZone, noZone}},
+	"foreign midnights need a zone": {timedBars + "('A', 1704121200, 1), ('A', 1704207600, 2)", []string{fed, "\nmarket-zone = ?"}},
+	"foreign midnights take the zone": {timedBars + "('7203.T', 1704121200, 1)",
+		[]string{"\nmarket-zone = Asia/Tokyo", noQuestion}},
 
 	"a cancelled status":    {marked("status", "varchar(20)", "'CONFIRMED'", "'Cancelled'"), []string{fed, onlyAlder, "!CHECK: actions"}},
 	"a longer status":       {marked("action_state", "varchar(20)", "'not cancelled'", "'WITHDRAWN_BY_BOARD'"), []string{fed, onlyAlder}},

@@ -2,8 +2,11 @@ package propose
 
 import (
 	"cmp"
+	"time"
 
+	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // clock says how the times of a section depend on zones.
@@ -12,13 +15,39 @@ type clock struct {
 	local       bool   // A date has times without a zone.
 	localQuotes bool   // The quotes that complete the bars have such times.
 	needsZone   bool   // Quotes cannot be fed without a market zone.
+	foreignDays bool   // Days are stored as instants that only a market zone turns back into days.
 }
 
 func (r *reports) noteClock() {
 	r.clock.local = r.date.Class == schema.LocalTime || r.declared != nil && r.declared.Class == schema.LocalTime
 	if r.date.Class == schema.Instant {
 		r.clock.instant = r.date.name
+		r.clock.foreignDays = r.get("cadence") == "day" && r.hasForeignMidnights()
 	}
+}
+
+// hasForeignMidnights reports whether the report dates may be the midnights of another zone than
+// UTC. The offset of every zone is a multiple of a quarter of an hour.
+func (r *reports) hasForeignMidnights() bool {
+	const quarterHour = 15 * 60
+	layout, err := cells.ParseLayout(r.get("date-layout"), cells.Clock{Zone: time.UTC})
+	if err != nil { // The section asks for its layout.
+		return false
+	}
+	sample := r.probes.Dates(r.q, r.q.Outputs[0].Expr, r.date.Expr)
+	midnights, foreign := 0, false
+	for _, row := range sample {
+		if seconds, err := layout.Parse(row[1]); err == nil && seconds%quarterHour == 0 {
+			midnights++
+			foreign = foreign || seconds != protocol.DayStart(seconds)
+		}
+	}
+	return foreign && 2*midnights > len(sample)
+}
+
+// needsMarketZone reports whether rows would be stored on wrong days without a market zone.
+func (s *section) needsMarketZone() bool {
+	return s.enabled() && (s.clock.needsZone || s.clock.foreignDays)
 }
 
 // addZoneKeys adds the keys about zones.

@@ -117,10 +117,9 @@ func (e *events) selectRows(split, dividend query.Expr) {
 
 // barsAmong returns the daily prices of the section's subjects, or nil.
 func (r *reports) barsAmong(sections []*section) *section {
-	bars := roles.Prefer(roles.Keep(sections, func(s *section) bool {
-		return s.hasBars() && closeOf(s.table()) != nil && s.outputOf("date").SQL != "" && s.outputOf("subject").SQL != "" &&
-			s.get("references") == r.get("references")
-	}), func(s *section) bool { return !colkind.Words("secondary-table").In(s.table().Bare) })
+	bars := mainBars(sections, func(s *section) bool {
+		return s.hasBars() && s.outputOf("date").SQL != "" && s.outputOf("subject").SQL != "" && s.get("references") == r.get("references")
+	})
 	if len(bars) == 0 {
 		return nil
 	}

@@ -3,7 +3,7 @@
 // Reference data comes from queries that follow foreign keys. A table that needs no join or filter
 // is read directly, so PostgreSQL replicates it. A section is enabled only if keys or probes show
 // that its rows have a date and a unique identity. Otherwise it is commented out with one question.
-// A doubt about splits, dividends, exchange rates or the zone of quotes is a key that the user must
+// A doubt about splits, dividends, exchange rates or the zone of prices is a key that the user must
 // answer instead, since figures would be wrong without them.
 package propose
 
@@ -79,7 +79,7 @@ func (p *proposal) decide(found *schema.Schema, subjects string) (f *file, err e
 		}
 	}
 	f.market = p.findMarket()
-	f.market.needed = slices.ContainsFunc(p.sections, func(s *section) bool { return s.enabled() && s.clock.needsZone })
+	f.market.needed = slices.ContainsFunc(p.sections, (*section).needsMarketZone)
 	for _, s := range p.sections {
 		s.addZoneKeys(f.market)
 	}
@@ -176,6 +176,7 @@ func (p *proposal) addNumbers(t *schema.Table) {
 // addTables proposes the tables outside the family. Quotes are last, since they need the bars.
 func (p *proposal) addTables() {
 	var quotes []func()
+	keyed := 0
 	for _, t := range p.tables {
 		if v := vendorOf(t); v != nil && !p.family.has(t) {
 			p.addVendor(v)
@@ -188,7 +189,13 @@ func (p *proposal) addTables() {
 		}
 		r.gather(p.family)
 		if when, found := r.quoteTime(); found {
-			quotes = append(quotes, func() {
+			// The first quotes get the bars, so a table with a key precedes its copy without one.
+			at := len(quotes)
+			if r.isKeyed() {
+				at = keyed
+				keyed++
+			}
+			quotes = slices.Insert(quotes, at, func() {
 				if addQuotes(r, when, p.sections, p.family.zoneTag) {
 					p.sections = slices.DeleteFunc(p.sections, func(s *section) bool { return s == r.section })
 				}
@@ -198,6 +205,7 @@ func (p *proposal) addTables() {
 		}
 		p.sections = append(p.sections, r.section)
 	}
+	askAboutStaging(p.sections)
 	for _, add := range quotes {
 		add()
 	}

@@ -54,23 +54,11 @@ func (r *rows) hasUnixSeconds(f field) bool {
 }
 
 // barsFor returns the feeds of daily bars that are equally fit to take some quotes.
-func barsFor(quotes *rows, sections []*section) (bars []*section) {
-	most := 0
-	for _, s := range sections {
-		price := closeOf(s.table())
-		if !s.enabled() || s.quotes != nil || price == nil || !s.hasOutput(price.Name) || s.get("cadence") != "day" ||
-			s.get("declare-date")+s.get("report-type")+s.get("indicator") != "" || s.get("references") != quotes.get("references") {
-			continue
-		}
-		weight := weigh(!colkind.Words("secondary-table").In(s.table().Bare), strings.Contains(colkind.Fold(price.Name), "clos"), true)
-		if weight > most {
-			bars, most = nil, weight
-		}
-		if weight == most {
-			bars = append(bars, s)
-		}
-	}
-	return bars
+func barsFor(quotes *rows, sections []*section) []*section {
+	return mainBars(sections, func(s *section) bool {
+		return s.quotes == nil && s.hasOutput(closeOf(s.table()).Name) &&
+			s.get("declare-date")+s.get("report-type")+s.get("indicator") == "" && s.get("references") == quotes.get("references")
+	})
 }
 
 // addQuotes lets quotes complete the bars, and reports whether they can. Otherwise it completes the

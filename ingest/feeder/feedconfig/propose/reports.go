@@ -196,7 +196,7 @@ func (r *reports) addIndicator() bool {
 // addCadence judges a sample of the dates.
 func (r *reports) addCadence(hasSeries bool) {
 	var sample []protocol.Report
-	times := map[[2]string]string{}
+	times, days := map[[2]string]string{}, map[int64]bool{}
 	for _, row := range r.probes.Dates(r.q, r.q.Outputs[0].Expr, r.date.Expr) {
 		day, err := colkind.Day(row[1], r.date.role().Layouts...)
 		if err != nil {
@@ -207,9 +207,10 @@ func (r *reports) addCadence(hasSeries bool) {
 		if cmp.Or(times[at], row[1]) != row[1] {
 			r.ask("a subject has several times of %s in a day, and a table keeps one report a day. Should market-zone keep the latest?", r.date.name)
 		}
-		times[at] = row[1]
+		times[at], days[day] = row[1], true
 		sample = append(sample, protocol.Report{Subject: row[0], ReportDate: day})
 	}
+	r.sampledDays = len(days)
 	switch cadence := importer.CadenceOf(sample); {
 	case hasSeries:
 		r.set("cadence", "quarter", "")

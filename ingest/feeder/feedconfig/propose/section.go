@@ -33,7 +33,8 @@ type section struct {
 	// explained are the columns that a note names as left out.
 	explained []*schema.Column
 
-	clock clock
+	clock       clock
+	sampledDays int // A sample of its rows has this many report dates.
 
 	actions   *reports   // It is set if the rows are corporate actions, whose section is completed last.
 	hasSplits bool       // It selects the ratios of splits.

@@ -89,7 +89,7 @@ type market struct {
 	zones   []string // They are sorted, and distinct.
 	covered bool     // Every subject that was read has one of the zones.
 	sampled bool     // A bound has kept some subjects from being read.
-	needed  bool     // Quotes cannot be fed without a zone.
+	needed  bool     // Quotes or bars cannot be fed without a zone.
 
 	column query.Expr        // It shows the zones.
 	zoneOf map[string]string // It has the zone of each text of the column.
@@ -193,7 +193,7 @@ func (d *describer) addZoneTag() {
 }
 
 // lines returns the key market-zone for the section of the source, or the question about it.
-// Quotes need the answer. Other feeds work with UTC days.
+// Quotes need the answer, as do days at a foreign midnight. Other feeds work with UTC days.
 func (m market) lines() []string {
 	if zone := m.zone(); zone != "" && m.sampled {
 		return []string{feedconfig.Line("market-zone", zone, checkMark+"the subjects of the first rows trade in this zone")}
@@ -207,7 +207,7 @@ func (m market) lines() []string {
 		finding = fmt.Sprintf("The subjects trade in %s, but a table has one zone. Choose that of the main market.", strings.Join(m.zones, ", "))
 	}
 	if m.needed {
-		return []string{comment(questionMark + "in which zone does a quote's trading day begin? Answer with a name such as America/New_York."),
+		return []string{comment(questionMark + "in which zone does a trading day begin? Answer with a name such as America/New_York."),
 			comment(finding), feedconfig.Line("market-zone", feedconfig.Undecided, "")}
 	}
 	return []string{
