@@ -56,8 +56,9 @@ func runPageForEndUser(r *request, asked *protocol.Backtest) (response, error) {
 	_, err = readForEndUser(r, named, result)
 	if errors.Is(err, protocol.ErrBadRequest) {
 		// Resolving has a better message for a definition with many dates.
-		_, _, unresolved := resolveForEndUser(r, asked)
-		err = cmp.Or(unresolved, err)
+		if _, _, unresolved := resolveForEndUser(r, asked); unresolved != nil {
+			return response{}, unresolved
+		}
 	}
 	if err != nil {
 		return response{}, r.backend.redact(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
+	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -85,7 +86,7 @@ func newPassedScreens(h *Handler) *passedScreens {
 }
 
 // Screen implements server.JSONAnswers.
-func (a *Answers) Screen(ctx context.Context, request []byte, onLoop bool) (reply []byte, applied uint64, err error) {
+func (a *Answers) Screen(ctx context.Context, request []byte, worker *admission.Pool) (reply []byte, applied uint64, err error) {
 	if a.screens == nil {
 		a.screens = newPassedScreens(a.h)
 	}
@@ -101,8 +102,8 @@ func (a *Answers) Screen(ctx context.Context, request []byte, onLoop bool) (repl
 	}
 	defer p.end()
 	at := p.loop
-	if !onLoop {
-		at, p.x.request.running = place{}, running.From(ctx)
+	if worker != nil {
+		at, p.x.request.running = a.h.scheduler.placeOf(worker), running.From(ctx)
 	}
 	reply, applied, err = p.respond(at)
 	switch known, _ := errors.AsType[*protocol.Error](err); {

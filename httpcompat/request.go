@@ -209,17 +209,15 @@ func (r *request) forget() {
 	r.asked, r.fetched = nil, nil
 	r.decoder.Reset()
 	r.result.clear()
-	if r.list != nil {
+	if r.list != nil && cap(r.list.Rows)*(cap(r.list.Columns)+1) <= maxKeptValues {
 		r.list.Reset()
 		listResults.Put(r.list)
-		r.list = nil
 	}
-	if r.history != nil {
+	if r.history != nil && r.history.Capacity() <= maxKeptValues {
 		r.history.Reset()
 		historyResults.Put(r.history)
-		r.history = nil
 	}
-	r.rows = 0
+	r.list, r.history, r.rows = nil, nil, 0
 }
 
 // clear prepares the request for reuse.

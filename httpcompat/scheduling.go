@@ -50,6 +50,14 @@ func newScheduler(b Backend) (s scheduler) {
 	return s
 }
 
+// placeOf returns the place of the workers of a pool.
+func (s *scheduler) placeOf(workers *admission.Pool) place {
+	if workers == s.warm.worker {
+		return s.warm
+	}
+	return s.cold
+}
+
 // task schedules one exchange: it moves it between an event loop, workers, a goroutine and a
 // forwarder, of which one has it at a time. Tasks are reused.
 type task struct {

@@ -117,7 +117,7 @@ func (a asyncBackend) Pass(op protocol.Op, body []byte, _ time.Duration, _ []byt
 		applied, ok := answers.Find(op, body)
 		var failed error
 		if op == protocol.OpScreen {
-			data, applied, failed = answers.Screen(context.Background(), body, false)
+			data, applied, failed = answers.Screen(context.Background(), body, new(admission.Pool))
 		} else if ok {
 			if err := data.Decode(answers.AppendTo(nil)); err != nil {
 				panic(err)

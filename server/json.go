@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/wire"
+	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -18,9 +19,10 @@ type JSONAnswers interface {
 	// each, before the memory of the body is used again.
 	AppendTo(dst []byte) []byte
 	// Screen returns the whole response to a screen or a history, which is valid until the next
-	// call. Without a response and an error, it declines the request. On an event loop, it returns
-	// ErrWouldBlock for a request that needs a worker.
-	Screen(ctx context.Context, request []byte, onLoop bool) (response []byte, applied uint64, err error)
+	// call. Without a response and an error, it declines the request. worker is the pool of the
+	// caller, or nil on an event loop. It returns ErrWouldBlock for a request that needs the next
+	// place: a warm worker after an event loop, and a cold worker after that.
+	Screen(ctx context.Context, request []byte, worker *admission.Pool) (response []byte, applied uint64, err error)
 }
 
 // AnswerJSON has the node answer queries in JSON from now on. Each event loop and worker uses an
@@ -58,17 +60,17 @@ func (s *scratch) hasJSON(n *Node) bool {
 func (f *front) passScreenOnLoop(lo *wire.Loop, sc *scratch, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
 	// Printing and compressing take longer than reading the sheet.
 	lo.Budget -= maxLoopCost
-	out, hangup, left := f.answerScreenJSON(sc.conn.Context(), out, lo.Counters(), sc, h, payload)
+	out, hangup, left := f.answerScreenJSON(sc.conn.Context(), out, lo.Counters(), sc, h, payload, nil)
 	if left {
 		out = f.submit(sc.conn, sc, out, h, body, false)
 	}
 	return out, hangup
 }
 
-// answerScreenJSON is answerJSON for a screen or a history. left is true if the request is on an
-// event loop, and needs a worker.
+// answerScreenJSON is answerJSON for a screen or a history. left is true if the request needs
+// the next place.
 func (f *front) answerScreenJSON(ctx context.Context, out []byte, cs *wire.Counters, sc *scratch, h *protocol.RequestHeader,
-	payload []byte) (_ []byte, hangup, left bool) {
+	payload []byte, worker *admission.Pool) (_ []byte, hangup, left bool) {
 	var request, response protocol.JSON
 	err := request.Decode(payload)
 	if err != nil {
@@ -76,7 +78,7 @@ func (f *front) answerScreenJSON(ctx context.Context, out []byte, cs *wire.Count
 	}
 	var applied uint64
 	if sc.hasJSON(f.node) {
-		response, applied, err = sc.json.Screen(ctx, request, sc.job == nil)
+		response, applied, err = sc.json.Screen(ctx, request, worker)
 	}
 	switch {
 	case errors.Is(err, ErrWouldBlock):

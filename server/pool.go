@@ -296,7 +296,9 @@ func (f *front) run(ctx context.Context, sc *scratch, j *job) (sound bool) {
 	} else if j.h.Flags&protocol.FlagJSON != 0 && j.h.Op == protocol.OpScreen {
 		ctx, end := f.begin(ctx, sc, j, nil)
 		defer end()
-		sc.out, hangup, _ = f.answerScreenJSON(ctx, sc.out, f.Shared(), sc, &j.h, j.load)
+		if sc.out, hangup, cold = f.answerScreenJSON(ctx, sc.out, f.Shared(), sc, &j.h, j.load, j.worker); cold {
+			return true
+		}
 	} else if j.h.Flags&protocol.FlagJSON != 0 {
 		sc.out, hangup = f.answerJSON(sc.out, f.Shared(), sc, &j.h, j.load)
 	} else if m, err := sc.decode(j.h.Op, j.load); err != nil {

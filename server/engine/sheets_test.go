@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -199,6 +200,25 @@ func TestSheetsStayWithinTheLimitsOfMemoryAndCost(t *testing.T) {
 	}
 	if err := cheap.Screen(t.Context(), d.screener(), new(protocol.ScreenResult)); !errors.Is(err, protocol.ErrBadRequest) {
 		t.Errorf("a screen of the whole market: %v", err)
+	}
+}
+
+func TestLongParametersStayInNoCache(t *testing.T) {
+	t.Parallel()
+	d := openSheetMarket(t, 100, 15, engine.Options{})
+	e := d.engines[0]
+	named := protocol.SavedScreen{Name: "named", Screen: protocol.Screen{Where: "name != $name", Params: `{"name":"a"}`}}
+	d.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "px", Screens: []protocol.SavedScreen{named}}}}})
+	for length, want := range map[int]bool{10: true, 4_090: false} {
+		q := &protocol.Screen{Saved: "named", Params: protocol.Params(`{"name":"` + strings.Repeat("a", length) + `"}`)}
+		for range 20 {
+			if err := e.Screen(t.Context(), q, new(protocol.ScreenResult)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if hasSheet := e.Quick().Screen(t.Context(), q, new(protocol.ScreenResult)) == nil; hasSheet != want {
+			t.Errorf("a parameter of %d bytes has a sheet: %t", length, hasSheet)
+		}
 	}
 }
 

@@ -47,6 +47,9 @@ func (r *Result) Reset() {
 	r.Applied, r.Dates, r.Columns, r.More, r.Renamed = 0, r.Dates[:0], r.Columns[:0], false, nil
 }
 
+// Capacity returns how many values the result has room for, counting each report as one more.
+func (r *Result) Capacity() int { return cap(r.reports.Values) + cap(r.reports.Heads) }
+
 // errNoSubject is the same for unknown, hidden and excluded subjects.
 var errNoSubject = publicError(protocol.CodeNotFound, "subject: the screen does not return this subject")
 
@@ -70,11 +73,11 @@ func (r *Request) validate() error {
 // Read runs a request on the saved screen that named names.
 func (r *Result) Read(ctx context.Context, backend operation.Handler, named *protocol.Screen, q Request) error {
 	r.Reset()
-	if err := q.validate(); err != nil {
-		return err
-	}
 	screen, catalog, err := r.findSubject(ctx, backend, named, q.Subject)
 	if err != nil {
+		return err
+	}
+	if err := q.validate(); err != nil {
 		return err
 	}
 	columns, err := choose(columnsOf(screen, catalog.Tables), q.Select, screen.Table)

@@ -46,7 +46,7 @@ func (r retail) loadHistories() {
 
 func (r retail) withHistory(sub string, claim any) web {
 	token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{"sub": sub, "aud": "kamaitachi", "exp": time.Now().Add(time.Hour).Unix(),
-		"screens": []string{"plain"}, "history": claim}).SignedString(r.secret)
+		"screens": []string{"plain", "monthly"}, "history": claim}).SignedString(r.secret)
 	check(r, err)
 	return web{r.T, r.address, token}
 }
@@ -104,8 +104,9 @@ func (r retail) checkHistoryDenials() {
 	}
 	ann.discreet(400, fmt.Sprintf(request, "names", "s01", ""), "plain name")
 	ann.discreet(400, fmt.Sprintf(request, "monthly", "s01", ""), "many dates")
-	ann.discreet(404, fmt.Sprintf(request, "rivate_gone", "s01", ""))
+	ann.discreet(404, fmt.Sprintf(request, "rivate_gone", "s01", `,"limit":5001`))
 	ann.discreet(403, `POST screen {"saved":"stock"}`)
+	ann.discreet(400, `POST screen {"saved":"monthly","limit":5}`, "cannot run a screen at many dates")
 	// An application may have had a claim of this name for its own purposes.
 	for _, other := range []web{ann, r.customer("no history", time.Hour), r.withHistory("mistyped", "plain"), r.withHistory("mistyped", true)} {
 		other.discreet(200, `POST screen {"saved":"plain","limit":1}`)

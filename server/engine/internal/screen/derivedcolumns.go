@@ -147,6 +147,12 @@ const (
 	pointersPerView = 32
 )
 
+// size estimates the memory of a column without its views, in the unit of derivedColumns.size.
+func (d *derivedColumn) size() int {
+	const pointerBytes = 8
+	return derivedFixed + len(d.views) + (len(d.key.id)+len(d.key.shared))/pointerBytes
+}
+
 // derivedColumn finds the column of a key in the directory, with room for at least minViews views.
 // If there is no such column, it creates the column if create is set, and otherwise returns nil. It
 // always returns nil if the cache is disabled.
@@ -178,12 +184,12 @@ func (c *columnCache) derivedColumn(key *derivedKey, minViews int, create bool) 
 	// key.shared may point into a buffer that the caller reuses.
 	d.key.shared = strings.Clone(key.shared)
 	d.used.Store(directory.added.Add(1))
-	c.makeRoom(derivedFixed + len(d.views))
+	c.makeRoom(d.size())
 	if key.slot == groupSlot {
 		d.groups = newGroupNumbers()
 	}
 	directory.byKey.Store(d.key, d)
-	directory.size += derivedFixed + len(d.views)
+	directory.size += d.size()
 	return d
 }
 
@@ -217,7 +223,7 @@ func (c *columnCache) forget(key *derivedKey) {
 // than a view. The caller holds mu.
 func (c *columnCache) drop(d *derivedColumn) {
 	c.derived.byKey.Delete(d.key)
-	c.derived.size -= derivedFixed + len(d.views)
+	c.derived.size -= d.size()
 	for i := range d.views {
 		v := d.views[i].Swap(nil)
 		if v != nil && c.isResident(v) {

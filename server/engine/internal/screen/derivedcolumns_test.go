@@ -32,7 +32,7 @@ func TestDerivedColumnsInUseOutlastThoseOfEarlierDates(t *testing.T) {
 	c.derivedColumn(&popular.key, 10*chunks, true) // the table has grown
 	size := 0
 	for _, d := range c.derived.byLastUse() {
-		size += derivedFixed + len(d.views)
+		size += d.size()
 	}
 	if c.derived.size != size || size > c.limit*pointersPerView {
 		t.Errorf("columns of size %d are counted as %d", size, c.derived.size)

@@ -119,7 +119,9 @@ func (s *sheetRequest) scan(q *protocol.Screen) bool {
 	}
 	// The encoding has every field, so a new field of a request is part of its form.
 	s.key = s.form.AppendTo(append(s.key[:0], byte(sheetKind)))
-	return true
+	// A long form is one customer's own, and the caches would hold it several times.
+	const maxFormBytes = 4 << 10
+	return len(s.key) <= maxFormBytes
 }
 
 // list returns the keys of the subjects to which the request limits its rows, if any.
@@ -155,6 +157,8 @@ func (s *Session) findSheetQuery(q *protocol.Screen) *sheetQuery {
 		if p = s.prepareSheetQuery(request.key[1:]); p == nil {
 			return nil
 		}
+		// The resolved screen and the key of the sheet each have a copy of the form.
+		p.bytes += 2 * len(request.key)
 		s.compiler.programs.keep(string(request.key), p)
 	}
 	if !p.sheetQuery.suits(names) {
