@@ -294,3 +294,28 @@ func TestHoursWithoutEffectGetOneWarning(t *testing.T) {
 		warns("correct the tags")
 	})
 }
+
+func TestABarOfTheFutureBlocksNoQuote(t *testing.T) {
+	for name, seed := range map[string]int{"watermark": markedBars, "checksums": unmarkedBars} {
+		runScript(t, name, seed, nil, func(s *script) {
+			s.quoteAt("1", "21 10:00", "2")
+			for _, day := range []string{"01-01", "03-01", "04-01", "05-01", "06-01"} { // The first is tomorrow in New York.
+				s.put(bars, rowKey{"1", "2000-" + day}, "9")
+			}
+			s.commit()
+			s.is(protocol.FeedOK)
+			s.hasPrices("1:21=2")
+			s.quoteAt("1", "22 10:00", "3")
+			s.hasPrices("1:21=2 1:22=3")
+			s.restart()
+			s.resume(false)
+			s.is(protocol.FeedOK)
+			s.quoteAt("1", "22 11:00", "4")
+			s.hasPrices("1:21=2 1:22=4")
+			s.put(bars, rowKey{"1", "1999-12-22"}, "5")
+			s.commit()
+			s.is(protocol.FeedOK)
+			s.hasPrices("")
+		})
+	}
+}

@@ -48,7 +48,8 @@ type MirrorOptions struct {
 	OnRepeat func(id *protocol.Report, column, rows int)
 	Ordered  bool
 	// Provisional is an indicator that marks reports from another source; "" = none. Such a
-	// report stays if it is later than all reports that the source has for its subject.
+	// report stays if it is later than all reports that the source has for its subject, apart from
+	// those that may lie in the future.
 	Provisional string
 	// Newest is the date of the newest provisional report, from which retention may count.
 	Newest protocol.Instant

@@ -304,7 +304,7 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 	h := &res.Heads[i]
 	id := protocol.Report{Subject: s.subject, ReportDate: h.ReportDate, Type: h.Type, DeclareDate: h.DeclareDate}
 	at, found := sortFind(s.rows, &id)
-	if at == len(s.rows) && d.isProvisional(res, i) {
+	if !found && d.isProvisional(res, i) && !hasBegun(s.rows[at:]) {
 		return
 	}
 	s.stored++

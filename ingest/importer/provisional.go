@@ -1,6 +1,10 @@
 package importer
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // provisionalCutoff returns the cutoff that the newest provisional report causes.
 func (m *mirror) provisionalCutoff(keep protocol.Retention) int64 {
@@ -13,4 +17,12 @@ func (m *mirror) provisionalCutoff(keep protocol.Retention) int64 {
 // isProvisional reports whether a stored report has a value for MirrorOptions.Provisional.
 func (d *differ) isProvisional(res *protocol.Result, i int) bool {
 	return d.marker >= 0 && !protocol.IsMissing(res.Value(i, d.marker))
+}
+
+// hasBegun reports whether the day of the first of some sorted rows has begun in every zone. A
+// mirror does not know the zones of subjects, so it leaves a more recent row's provisional reports
+// to the writer of that row.
+func hasBegun(rows []sourceRow) bool {
+	const westernmostLag = 12 * time.Hour
+	return len(rows) > 0 && rows[0].ReportDate <= time.Now().Add(-westernmostLag).Unix()
 }

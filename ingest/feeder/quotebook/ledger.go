@@ -45,10 +45,23 @@ type quoteLedger struct {
 }
 
 func newQuoteLedger(p *Plan) *quoteLedger {
-	return &quoteLedger{plan: p, rows: Rows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1, opening: calendar.Never,
+	q := &quoteLedger{plan: p, rows: Rows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1, opening: calendar.Never,
 		waiting: map[string]quotes.Waiting{}, zones: subjectZones{feed: p.feed}, disputed: map[string]bool{},
 		news: quotes.NewsOf(p.stage.columns), counted: map[string]quotes.Quote{},
 		stored: storedTails{stage: p.stage, table: p.bars.Target().Name, tails: map[string]*quotes.Tail{}}}
+	q.stored.today = q.today
+	return q
+}
+
+// today returns the present day of a subject. One that lacks its zone has the day of the table.
+func (q *quoteLedger) today(key string) int64 {
+	clock := quotes.Clock{Zone: q.plan.clock.Zone, Now: q.now}
+	if q.plan.feed.Quotes.Zone != "" {
+		if zone, err := q.zones.of(key); err == nil {
+			clock.Zone = zone
+		}
+	}
+	return clock.Today()
 }
 
 // prepare discards what a rename has made wrong. It precedes each use.

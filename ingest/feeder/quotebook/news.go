@@ -12,7 +12,7 @@ func (q *quoteLedger) repeats(id string, quote quotes.Quote, tail *quotes.Tail) 
 	if counted, ok := q.counted[id]; ok && counted.Day < quote.Day {
 		last = counted.Values
 	}
-	return q.news.Repeats(quote.Values, tail.Before(quote.Day), last)
+	return q.news.IsUntraded(quote.Values, tail.LastBar().Values) || q.news.Repeats(quote.Values, tail.Before(quote.Day), last)
 }
 
 // applyQuote returns the writes of a quote with an effect. A quote that is no news starts no day.

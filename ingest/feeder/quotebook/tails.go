@@ -22,6 +22,9 @@ type storedTails struct {
 	stage *Stage
 	table string
 	tails map[string]*quotes.Tail
+
+	// today returns the present day of a subject. If it is nil, bars of the future count too.
+	today func(key string) int64
 }
 
 // load reads the tails that are missing, or that are too short for the removal of some bars. needed
@@ -30,7 +33,11 @@ func (s *storedTails) load(ctx context.Context, needed map[string]map[int64]bool
 	for limit := firstTailReports; ; limit *= 8 {
 		var keys []string
 		for key, removed := range needed {
-			if t := s.tails[key]; t == nil || !t.Survives(removed) {
+			t := s.tails[key]
+			if t != nil && s.today != nil {
+				t.Today = protocol.At(s.today(key))
+			}
+			if t == nil || !t.Survives(removed) {
 				keys = append(keys, strings.Clone(key))
 			}
 		}

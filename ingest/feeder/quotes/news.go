@@ -64,5 +64,14 @@ func (n News) Repeats(quote, previous, last []float64) bool {
 	}))
 }
 
+// IsUntraded reports whether the volume of a quote shows that nothing has traded, whatever its
+// price is. A volume of 0 shows that only if the subject's last bar has a positive volume, which
+// the bar of an index lacks. bar may be nil.
+func (n News) IsUntraded(quote, bar []float64) bool {
+	isReset := func(i int) bool { return quote[i] == 0 && bar[i] > 0 }
+	hasTrades := func(i int) bool { return quote[i] > 0 }
+	return bar != nil && slices.ContainsFunc(n.volumes, isReset) && !slices.ContainsFunc(n.volumes, hasTrades)
+}
+
 // differ reports whether two values are both present, and are not equal.
 func differ(a, b float64) bool { return a != b && !protocol.IsMissing(a) && !protocol.IsMissing(b) }

@@ -2,8 +2,9 @@
 // It reads and writes nothing.
 //
 // A quote is the report of its trading day, and stays until its subject has a bar of that day or
-// later. The source overwrites its quotes, so only the cluster has those of earlier days. A stored
-// report is a quote exactly if it has a value for the indicator of the quote's time.
+// of a later day that has begun. The source overwrites its quotes, so only the cluster has those of
+// earlier days. A stored report is a quote exactly if it has a value for the indicator of the
+// quote's time.
 package quotes
 
 import (

@@ -117,8 +117,11 @@ func (c *Clock) Date(r Row) (Quote, error) {
 // IsAhead reports whether the time of a quote has not come yet.
 func (c *Clock) IsAhead(q Quote) bool { return q.Time() > c.Now+clockSkew }
 
+// Today returns the latest day that has begun.
+func (c *Clock) Today() int64 { return c.Zone.Day(c.Now + clockSkew) }
+
 // IsOfLaterDay reports whether the day of a quote has not begun.
-func (c *Clock) IsOfLaterDay(q Quote) bool { return q.Day > c.Zone.Day(c.Now+clockSkew) }
+func (c *Clock) IsOfLaterDay(q Quote) bool { return q.Day > c.Today() }
 
 // Waiting has the rows of a subject whose zone is not known yet. It keeps the last row of each
 // quarter of an hour, since the day of any zone ends with such a quarter.

@@ -23,6 +23,19 @@ type Tail struct {
 	Whole  bool    // the subject has no older bars
 	bars   []Quote // They ascend by date, and have their values for the columns of the quotes.
 	quotes []Quote
+
+	// Today is the subject's present day. A bar of a later day is misdated or early, so it neither
+	// replaces nor blocks the quotes before it. If Today is not given, all bars count.
+	Today protocol.Instant
+}
+
+// begun returns the bars whose days have begun.
+func (t *Tail) begun() []Quote {
+	if !t.Today.Given {
+		return t.bars
+	}
+	end, _ := t.findBar(t.Today.Seconds + protocol.SecondsPerDay)
+	return t.bars[:end]
 }
 
 // Add notes a stored report, with its values for the columns of the quotes.
@@ -49,14 +62,14 @@ func (t *Tail) addBar(bar Quote) {
 
 // Survives reports whether the tail still knows the newest bar after the removal of some dates.
 func (t *Tail) Survives(removed map[int64]bool) bool {
-	return t.Whole || slices.ContainsFunc(t.bars, func(bar Quote) bool { return !removed[bar.Day] })
+	return t.Whole || slices.ContainsFunc(t.begun(), func(bar Quote) bool { return !removed[bar.Day] })
 }
 
-// Trim forgets all bars but the newest. It must follow each series of changes, because a bar that
-// was put may be older than bars that the tail does not know.
+// Trim forgets the bars before the newest one whose day has begun. It must follow each series of
+// changes, because a bar that was put may be older than bars that the tail does not know.
 func (t *Tail) Trim() {
-	if n := len(t.bars); n > 1 {
-		t.bars, t.Whole = []Quote{t.bars[n-1]}, false
+	if n := len(t.begun()); n > 1 {
+		t.bars, t.Whole = slices.Clone(t.bars[n-1:]), false
 	}
 }
 
@@ -69,11 +82,16 @@ func (t *Tail) Newest() int64 {
 	return newest
 }
 
-func (t *Tail) newestBar() int64 {
-	if len(t.bars) == 0 {
-		return protocol.MinTime
+func (t *Tail) newestBar() int64 { return t.LastBar().Day }
+
+// LastBar returns the newest bar whose day has begun. Without such a bar, the result has no values,
+// and its day is protocol.MinTime.
+func (t *Tail) LastBar() Quote {
+	bars := t.begun()
+	if len(bars) == 0 {
+		return Quote{Day: protocol.MinTime}
 	}
-	return t.bars[len(t.bars)-1].Day
+	return bars[len(bars)-1]
 }
 
 // IsNewestBar reports whether the newest bar has a date.
@@ -112,7 +130,11 @@ func (t *Tail) HasQuote(day int64) bool { return day > t.newestBar() && t.find(d
 // columns of the quotes, or nil if they are unknown. The tail keeps them.
 func (t *Tail) PutBar(date int64, values []float64, replaces bool) (writes []Quote) {
 	t.addBar(Quote{date, values})
+	isFuture := date > t.newestBar()
 	t.quotes = slices.DeleteFunc(t.quotes, func(q Quote) bool {
+		if isFuture && q.Day != date {
+			return false
+		}
 		if q.Day < date || q.Day == date && !replaces {
 			writes = append(writes, Quote{Day: q.Day})
 		}
