@@ -124,6 +124,7 @@ func (m *Mapping) ignoring(column string) *Mapping {
 
 // Convert fills rec with a row, whose fields it borrows. The error is a *RowError.
 func (c *Converter) Convert(row *Row, rec *Record) error {
+	c.firstBad = -1
 	if blank(row.Fields) {
 		return &RowError{File: c.file, Line: row.Line, Reason: errors.New("the row is blank"), Skip: true}
 	}

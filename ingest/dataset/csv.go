@@ -24,6 +24,7 @@ type Assembler struct {
 	spreadDates cells.Layout
 	skipCommas  bool
 	asText      [][]byte // see joinable
+	firstBad    int      // See Converter.BadField.
 }
 
 // joined is a column that a mapping makes of several, with a space between their texts.
@@ -116,7 +117,9 @@ func (a *Assembler) fill(line int64, fields [][]byte) error {
 			if err == nil {
 				continue
 			}
-			first = cmp.Or(first, a.badField(line, fields, field, act, err))
+			if first == nil {
+				first, a.firstBad = a.badField(line, fields, field, act, err), i
+			}
 			if act.kind.identifies() {
 				return first
 			}

@@ -3,6 +3,7 @@ package dataset
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
@@ -19,7 +20,7 @@ func (a *assembler) setCell(act *action, t cells.Type, content string) (err erro
 		return a.set(act, content)
 	case act.kind == kindIgnore:
 		return nil
-	case t == cells.Error && a.declaredEmpty(content):
+	case t == cells.Error && a.declaredEmpty(content), t == cells.Unusable && isNoDate(act, content):
 		return a.set(act, "")
 	case act.kind == kindEffective && t.IsTime() && whole:
 		seconds, err := a.readTime(&a.layout, t, content)
@@ -45,6 +46,14 @@ func (a *assembler) setCell(act *action, t cells.Type, content string) (err erro
 	err = a.set(act, content)
 	a.typed = cells.Text
 	return err
+}
+
+// isNoDate reports whether the cause of an unusable cell begins with an open end of time, which
+// PostgreSQL has in place of a date. Attributes that take effect at infinity must not count as
+// undated, because they would then apply at all times.
+func isNoDate(act *action, cause string) bool {
+	word, _, _ := strings.Cut(cause, " ")
+	return word == "-infinity" || word == "infinity" && act.kind != kindEffective
 }
 
 // takesType reports whether a field of this kind is a value or a date.

@@ -77,13 +77,14 @@ func (s *script) wait(d time.Duration) {
 }
 
 // is lets the feed settle, and checks its state and some texts of its last error. Queries must have
-// a notice unless it is ok.
+// a notice unless it is ok, or only skips a part of its source.
 func (s *script) is(state string, texts ...string) {
 	s.t.Helper()
 	s.wait(40 * time.Second)
 	f := s.record()
 	lacks := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(f.LastError, text) })
-	if got := f.State(time.Now().Unix()); got != state || lacks || (s.delay() == "") != (state == protocol.FeedOK) {
+	isCurrent := state == protocol.FeedOK || state == protocol.FeedDegraded && feedstate.EmptiedAt(f) == 0
+	if got := f.State(time.Now().Unix()); got != state || lacks || (s.delay() == "") != isCurrent {
 		s.t.Fatalf("the feed is %s with the notice %q, want %s with %q: %+v", got, s.delay(), state, texts, f)
 	}
 }

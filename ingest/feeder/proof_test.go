@@ -46,28 +46,6 @@ func TestATableIsDelayedUntilItsFirstCopyEnds(t *testing.T) {
 	})
 }
 
-func TestASkippedRowDelaysItsTable(t *testing.T) {
-	for name, seed := range methods {
-		runScript(t, name, seed, func(o *pipeline.Options) { o.MaxErrors = -1 }, func(s *script) {
-			key := rowKey{"1", "1999-12-20"}
-			s.put(s.feed, key, badValue)
-			s.commit()
-			spoiled := time.Now().Unix()
-			for range 2 {
-				s.is(protocol.FeedDegraded, "skipping bad rows")
-				got := feedstate.Staleness([]protocol.Feed{*s.record()}, []string{s.feed}, time.Now().Unix())
-				if !strings.Contains(got.Message, "skips invalid rows") || got.Since > spoiled+5 {
-					s.t.Errorf("the row is bad since %d, and the notice is %+v", spoiled, got)
-				}
-				s.restart()
-			}
-			s.put(s.feed, key, "2")
-			s.commit()
-			s.is(protocol.FeedOK)
-		})
-	}
-}
-
 func TestAReplicaThatCannotBeMeasuredIsDelayed(t *testing.T) {
 	unmeasured := &source.Replica{Unknown: true, Unseen: "this user cannot see the lag", Grant: "GRANT all"}
 	runScript(t, "by default", singleFeed, nil, func(s *script) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -47,6 +48,9 @@ type MirrorOptions struct {
 	// report then stays as long as it equals any of the rows. With nil or Ordered, the last wins.
 	OnRepeat func(id *protocol.Report, column, rows int)
 	Ordered  bool
+	// Withheld is called after the source is read, with the report dates of each subject. The
+	// reports of the date that it gives are stored without values. May be nil.
+	Withheld func(subject string, dates iter.Seq[int64]) protocol.Instant
 	// Provisional is an indicator that marks reports from another source; "" = none. Such a
 	// report stays if it is later than all reports that the source has for its subject, apart from
 	// those that may lie in the future.

@@ -131,6 +131,7 @@ func (d *differ) add(subject string, data []byte) error {
 		}
 		d.all = append(d.all, sourceRow{Report: r, seen: r.Values, recency: recency})
 	}
+	d.withhold(subject, d.all[from:])
 	rows, err := d.distinct(d.all[from:])
 	if err != nil {
 		return err

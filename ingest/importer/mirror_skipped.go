@@ -93,6 +93,26 @@ func (d *differ) protectValues(r *sourceRow, id *protocol.Report, res *protocol.
 	}
 }
 
+// withhold applies MirrorOptions.Withheld to the rows of a subject.
+func (d *differ) withhold(subject string, rows []sourceRow) {
+	if d.mo.Withheld == nil {
+		return
+	}
+	date := d.mo.Withheld(subject, func(yield func(int64) bool) {
+		for i := range rows {
+			if !yield(rows[i].ReportDate) {
+				return
+			}
+		}
+	})
+	for i := 0; date.Given && i < len(rows); i++ {
+		if r := &rows[i]; r.ReportDate == date.Seconds {
+			r.Values = slices.Repeat([]float64{protocol.Missing}, len(r.Values))
+			r.seen = r.Values
+		}
+	}
+}
+
 // withValue returns a copy of values in which a column has a value.
 func withValue(values []float64, column int, v float64) []float64 {
 	values = slices.Clone(values)

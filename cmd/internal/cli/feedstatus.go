@@ -196,7 +196,7 @@ func judgeComparison(w io.Writer, name string, sum *importer.MirrorSummary, maxE
 		faults = append(faults, fmt.Sprintf("%d rows of the source are rejected, and the feed skips at most %d (-max-errors)", sum.Rejected,
 			maxErrors))
 	} else if sum.Rejected > 0 {
-		fmt.Fprintf(w, "%s: %d rejected rows are not in the table, which the feed's -max-errors %d allows\n", name, sum.Rejected, maxErrors)
+		fmt.Fprintf(w, "%s: %d rejected rows are wholly or partly missing from the table, which the feed's -max-errors %d allows\n", name, sum.Rejected, maxErrors)
 	}
 	if len(faults) > 0 {
 		return errors.New(strings.Join(faults, "; "))

@@ -59,13 +59,14 @@ func (a *attributeChanges) read(ctx context.Context, changes []Change) error {
 	}
 	a.rows, a.badIDs = nil, nil
 	err := b.eachRow(ctx, filter, func(row *dataset.Row) {
-		if bad := b.plan.convert(row, &b.record); bad != nil { // a change of another row has cleared it
+		bad, usable := b.plan.convert(row, &b.record)
+		if bad != nil { // a change of another row has cleared it
 			b.feed.bad.add(b.feed.Hash.fields(row, b.plan.Key), bad)
-			if id, ok := b.badRowID(row); ok {
-				a.badIDs = append(a.badIDs, id)
-			}
-		} else {
+		}
+		if usable {
 			a.rows = append(a.rows, b.plan.rowOf(&b.record))
+		} else if id, ok := b.badRowID(row); ok {
+			a.badIDs = append(a.badIDs, id)
 		}
 	})
 	if err != nil {

@@ -65,6 +65,9 @@ func (a *Audit) Accept(ctx context.Context, next record.Cursor) error {
 		a.bad.full = f.bad.full
 	}
 	maps.Copy(a.bad.full, f.bad.full)
+	for subject, until := range f.bad.doubts {
+		a.bad.doubts.add(subject, until)
+	}
 	f.bad = a.bad
 	f.repeats.accept(a.repeats, a.touched)
 	next.Compared = time.Now().UnixMilli()

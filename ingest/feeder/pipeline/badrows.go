@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
@@ -55,27 +54,16 @@ const (
 	MaxListedRows = 5
 )
 
-// badRows are the rows of the source that are being skipped.
+// badRows are the rows of the source that are skipped, or that lose their bad cells.
 type badRows struct {
 	reasons map[uint64]string // by the hash of the row's identity
 	full    map[string]bool   // the subjects that have rows beyond their limit
+	doubts  doubts            // A subject may stay here after its rows were corrected, until its next change.
 	unknown int               // how many an earlier feeder had, until a comparison finds them
 	list    string            // of the first ones; "" = not computed
 }
 
 func (b *badRows) count() int { return max(len(b.reasons), b.unknown) }
-
-// since returns Findings.SkipsSince, given its stored value. That value stays until a comparison
-// has found the rows of an earlier feeder.
-func (b *badRows) since(stored int64) int64 {
-	switch {
-	case b.count() == 0:
-		return 0
-	case stored == 0 && len(b.reasons) > 0:
-		return time.Now().Unix()
-	}
-	return stored
-}
 
 func (b *badRows) add(row uint64, bad *dataset.RowError) {
 	if !bad.Skip {
@@ -102,7 +90,7 @@ func (b *badRows) set(row uint64, reason string) {
 func (b *badRows) summary() string {
 	if b.list == "" && len(b.reasons) > 0 {
 		reasons := slices.Sorted(maps.Values(b.reasons))
-		b.list = protocol.FeedText("skipping bad rows: " + strings.Join(reasons[:min(len(reasons), MaxListedRows)], " | "))
+		b.list = protocol.FeedText("skipping bad rows or cells: " + strings.Join(reasons[:min(len(reasons), MaxListedRows)], " | "))
 	}
 	return b.list
 }

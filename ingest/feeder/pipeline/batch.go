@@ -3,6 +3,7 @@ package pipeline
 import (
 	"cmp"
 	"context"
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -92,7 +93,10 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 		if *rec = (dataset.Record{}); p.identify(key, rec) != nil {
 			return
 		}
-	} else if p.Convert(key, rec) != nil || rec.NoReport && !rec.Empty && p.HasReports() {
+	} else if err := p.Convert(key, rec); err != nil || rec.NoReport && !rec.Empty && p.HasReports() {
+		if bad, ok := errors.AsType[*dataset.RowError](err); !ok || !bad.Skip {
+			b.doubt(key, version)
+		}
 		return // it has written nothing
 	}
 	c := Change{removes: true}
@@ -110,10 +114,7 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 // report returns a copy of the report of the last row, and in long format the column of its value.
 func (b *Batch) report() (r protocol.Report, column int) {
 	r = b.record.Report
-	if b.feed.References != "" { // so that all rows of a report have one identity
-		r.Subject = b.feed.Keys.directory.Spelling(r.Subject)
-	}
-	r.Subject, r.Type = strings.Clone(r.Subject), cmp.Or(r.Type, b.plan.table.DefaultReportType, protocol.DefaultReportType)
+	r.Subject, r.Type = b.feed.spelling(r.Subject), cmp.Or(r.Type, b.plan.table.DefaultReportType, protocol.DefaultReportType)
 	if b.feed.DatedBy != "" {
 		r.ReportDate = b.day
 	}
@@ -130,9 +131,15 @@ func (b *Batch) report() (r protocol.Report, column int) {
 // even after it is corrected, so the caller must require a copy.
 func (b *Batch) Put(row *dataset.Row, version uint64) error {
 	rec := &b.record
-	if bad := b.plan.convert(row, rec); bad != nil {
+	bad, usable := b.plan.convert(row, rec)
+	if !usable {
 		b.keepVisible(row, version)
-		return b.reject(row, bad)
+		if !bad.Skip {
+			b.doubt(row, version)
+		}
+	}
+	if err := b.reject(row, bad); err != nil || !usable {
+		return err
 	}
 	if rec.Attributes.Set != 0 || !b.plan.HasReports() {
 		u := new(dataset.CloneAttributes(&rec.Attributes))
@@ -143,7 +150,7 @@ func (b *Batch) Put(row *dataset.Row, version uint64) error {
 		}
 	}
 	if !rec.NoReport {
-		var c Change
+		c := Change{flawed: bad != nil}
 		c.report, c.column = b.report()
 		c.origin = b.originOf(&c, row)
 		b.noteTimes()
@@ -152,8 +159,9 @@ func (b *Batch) Put(row *dataset.Row, version uint64) error {
 	return nil
 }
 
+// reject counts the fault of a row, which may be nil.
 func (b *Batch) reject(row *dataset.Row, bad *dataset.RowError) error {
-	if bad.Skip {
+	if bad == nil || bad.Skip {
 		return nil
 	}
 	b.feed.Rejects.Log(bad)

@@ -28,7 +28,8 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 			f.Rejects.Log(bad)
 		},
 		Stored: f.Record.Reports, OnBatch: f.OnBatch, Mapping: f.Mapping}
-	m := importer.MirrorOptions{Yes: yes, MovesOn: f.WaitForRows, Subjects: f.Record.Subjects, Parts: r.IsLong()}
+	m := importer.MirrorOptions{Yes: yes, MovesOn: f.WaitForRows, Subjects: f.Record.Subjects, Parts: r.IsLong(),
+		Withheld: r.withheld()}
 	if approve != nil {
 		m.Approve = func(sum *importer.MirrorSummary) error {
 			r.addEnded(sum)
@@ -57,6 +58,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		m.Provisional, m.Newest = f.Stage.Marker(), protocol.Instant{Given: newest > protocol.MinTime, Seconds: newest}
 	}
 	sum, err := run(ctx, r.source(ctx), sink, o, m)
+	sum.Rows -= r.salvages
 	r.addEnded(&sum)
 	sum.Repeats, sum.FirstSuperseded = r.repeats.describe(maxLoggedRows), ""
 	r.contested = r.ordered && r.repeats.rows > 0

@@ -15,15 +15,28 @@ import (
 
 // Convert is Converter.Convert, and also reads a reference that is binary.
 func (p *Plan) Convert(row *dataset.Row, rec *dataset.Record) error {
+	defer p.spellReference(row)()
+	return p.Converter.Convert(row, rec)
+}
+
+// spellReference replaces a binary reference in a row by its text, until restore is called.
+func (p *Plan) spellReference(row *dataset.Row) (restore func()) {
 	if !p.refersByText {
-		return p.Converter.Convert(row, rec)
+		return func() {}
 	}
 	at := p.subject[0]
 	cell := row.Fields[at]
 	row.Fields[at] = sqldb.IDText(cell)
-	err := p.Converter.Convert(row, rec)
-	row.Fields[at] = cell
-	return err
+	return func() { row.Fields[at] = cell }
+}
+
+// spelling returns a copy of the subject of a converted row, in the one spelling that all rows of
+// that subject share.
+func (f *Feed) spelling(subject string) string {
+	if f.References != "" {
+		subject = f.Keys.directory.Spelling(subject)
+	}
+	return strings.Clone(subject)
 }
 
 // SubjectOf returns the subject or ID in a cell of another table, as Convert would spell it.

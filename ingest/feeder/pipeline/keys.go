@@ -118,7 +118,7 @@ func (k *Keys) readWanted(ctx context.Context, open func() (*Reader, error)) (ma
 	}
 	var rec dataset.Record
 	for err = r.NextRow(); err == nil; err = r.NextRow() {
-		if r.convert(&r.Row, &rec) == nil { // the copy reports bad rows
+		if _, usable := r.convert(&r.Row, &rec); usable { // the copy reports bad rows
 			if key := k.directory.WantedKey(&rec.Attributes.Subject); r.ordered || key > wanted[rec.Attributes.Key] { // as members.Merge
 				wanted[rec.Attributes.Key] = key
 			}

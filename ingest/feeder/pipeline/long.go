@@ -13,7 +13,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// In long format a row is one value. A report exists while one of its rows has a value.
+// In long format a row is one value. A report exists while one of its rows has a value, even a
+// bad one.
 
 // longReader joins the adjacent rows of each report.
 type longReader struct {
@@ -35,7 +36,7 @@ func (l *longReader) Next(rec *dataset.Record) error {
 		}
 		l.guesses = rec.Guesses
 		column, value := l.Cell()
-		if protocol.IsMissing(value) {
+		if protocol.IsMissing(value) && !l.flawed {
 			continue
 		}
 		begins := (&Change{report: done}).identity() != (&Change{report: rec.Report}).identity()
@@ -83,13 +84,16 @@ func (b *Batch) wholeReports(ctx context.Context, cells []Change) (changes []Cha
 	})
 	for i := range cells {
 		c := &cells[i]
-		r := &changes[places[(&Change{report: c.report}).identity()]].report
+		whole := &changes[places[(&Change{report: c.report}).identity()]]
+		whole.flawed = whole.flawed || c.flawed
+		r := &whole.report
 		if r.Values[c.column] = protocol.Missing; !c.removes {
 			r.Values[c.column], r.Period, r.Year = c.report.Values[0], c.report.Period, c.report.Year
 		}
 	}
 	for i := range changes {
-		changes[i].removes = !slices.ContainsFunc(changes[i].report.Values, func(v float64) bool { return !protocol.IsMissing(v) })
+		hasValues := slices.ContainsFunc(changes[i].report.Values, func(v float64) bool { return !protocol.IsMissing(v) })
+		changes[i].removes = !hasValues && !changes[i].flawed
 	}
 	return changes, err
 }

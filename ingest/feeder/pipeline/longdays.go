@@ -42,7 +42,7 @@ func (l *longDaysReader) Next(rec *dataset.Record) error {
 
 func (l *longDaysReader) add(rec *dataset.Record) {
 	column, value := l.Cell()
-	if protocol.IsMissing(value) {
+	if protocol.IsMissing(value) && !l.flawed {
 		return
 	}
 	r := rec.Report

@@ -3,7 +3,6 @@ package pipeline
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -71,25 +70,6 @@ func (p *Plan) Destination() string {
 		return p.table.Name
 	}
 	return ""
-}
-
-// convert is Convert with an error that names the row by its identity: a row number means nothing
-// in a database.
-func (p *Plan) convert(row *dataset.Row, rec *dataset.Record) *dataset.RowError {
-	err := p.Convert(row, rec)
-	if err == nil && p.keyTag != "" {
-		err = p.identify(row, rec)
-	} else if err == nil {
-		err = p.ReadMembership(row, rec)
-	}
-	if err == nil {
-		return nil
-	}
-	bad, _ := errors.AsType[*dataset.RowError](err) // there is no other kind
-	if !bad.Skip {
-		bad.Reason = fmt.Errorf("%w; the row has %s", bad.Reason, p.describe(row, p.Key))
-	}
-	return bad
 }
 
 // describe returns the names and values of some fields of a row.

@@ -13,7 +13,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
 )
 
-// Reader is the result of a query as a dataset.Source, with one record for each row.
+// Reader is the result of a query as a dataset.Source, with one record for each row. A row with
+// bad cells gives an error, and then the record of its other cells.
 type Reader struct {
 	*Plan
 	feed  *Feed
@@ -21,6 +22,10 @@ type Reader struct {
 	Row   dataset.Row              // the last one that was read
 	OnRow func(*dataset.Row) error // may be nil
 	bad   badRows
+
+	salvaged *dataset.Record // Next returns this rest of a bad row after that row's error.
+	flawed   bool            // The last record was such a rest.
+	salvages int             // This many rows have given both an error and a record.
 
 	partial   bool   // a poll has read only some rows from the source
 	scope     *scope // of a poll of reports by checksums; otherwise nil
@@ -129,15 +134,10 @@ func (r *Reader) NextRow() error {
 
 // Next implements dataset.Source.
 func (r *Reader) Next(rec *dataset.Record) error {
-	if err := r.NextRow(); err != nil {
+	if r.flawed = r.salvaged != nil; r.flawed {
+		*rec, r.salvaged = *r.salvaged, nil
+	} else if err := r.convertNext(rec); err != nil {
 		return err
-	}
-	if bad := r.convert(&r.Row, rec); bad != nil {
-		r.bad.add(r.feed.Hash.fields(&r.Row, r.Key), bad)
-		if !bad.Skip {
-			r.scope.noteBadRow()
-		}
-		return bad
 	}
 	r.feed.Warn.times.add(rec.Timing)
 	id := rec.Report.Subject
@@ -152,6 +152,28 @@ func (r *Reader) Next(rec *dataset.Record) error {
 		}
 	}
 	return nil
+}
+
+// convertNext reads and converts a row, and notes its fault.
+func (r *Reader) convertNext(rec *dataset.Record) error {
+	if err := r.NextRow(); err != nil {
+		return err
+	}
+	bad, usable := r.convert(&r.Row, rec)
+	switch {
+	case bad == nil:
+		return nil
+	case bad.Skip:
+		return bad
+	case usable:
+		r.salvaged = new(*rec)
+		r.salvages++
+	default:
+		r.bad.doubts.add(r.feed.doubtOf(r.Plan, &r.Row))
+	}
+	r.bad.add(r.feed.Hash.fields(&r.Row, r.Key), bad)
+	r.scope.noteBadRow()
+	return bad
 }
 
 // Progress implements dataset.Source.

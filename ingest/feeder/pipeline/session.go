@@ -74,7 +74,7 @@ func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next record.Cursor) error {
 	var reasons []string
 	next.Lost = nil // The feed runs, so no column is missing.
-	next.Skipped, next.SkipsSince = s.Feed.bad.count(), s.Feed.bad.since(next.SkipsSince)
+	next.Skipped = s.Feed.bad.count()
 	if rows := s.Feed.bad.summary(); rows != "" {
 		reasons = append(reasons, rows)
 	}

@@ -25,6 +25,7 @@ type origin struct {
 	recency dataset.Recency
 	key     string // the subject as the source spells it; "" = a query cannot select it
 	unsure  bool   // another row may decide the report: see Batch.Recheck
+	doubted bool   // The subject has skipped rows, so Recheck reads all its rows.
 }
 
 // maxListedSubjects bounds the subjects that a query lists. Beyond it, the query reads all of them.
@@ -41,7 +42,8 @@ func (b *Batch) originOf(c *Change, row *dataset.Row) origin {
 		clears := c.removes || p.IsLong() && protocol.IsMissing(c.report.Values[0])
 		o.recency, o.unsure = b.record.Timing.Recency, o.unsure || shared && (clears || b.Rereads)
 	}
-	if o.unsure {
+	_, o.doubted = b.feed.bad.doubts[c.report.Subject]
+	if o.unsure = o.unsure || o.doubted; o.unsure {
 		o.key = p.spelling(row, p.subjectField())
 	}
 	return o
@@ -73,16 +75,25 @@ func NeedsRecheck(changes []Change) bool {
 	return false
 }
 
-// Recheck replaces each change that other rows of its day may overrule with the latest of those
-// rows. For attributes, it reads the rows that the next Store needs. Queries of the source must
-// already see the changes.
-func (b *Batch) Recheck(ctx context.Context, changes []Change) error {
+// Recheck returns the changes to store. It replaces each change that other rows of its day may
+// overrule with the latest of those rows. For attributes, it reads the rows that the next Store
+// needs. Queries of the source must already see the changes.
+func (b *Batch) Recheck(ctx context.Context, changes []Change) ([]Change, error) {
 	if !NeedsRecheck(changes) {
-		return nil
+		return changes, nil
 	}
 	if !b.plan.HasReports() {
-		return b.attributes.read(ctx, changes)
+		return changes, b.attributes.read(ctx, changes)
 	}
+	changes, err := b.rereadDoubted(ctx, changes)
+	if err != nil || !NeedsRecheck(changes) {
+		return changes, err
+	}
+	return changes, b.recheckDays(ctx, changes)
+}
+
+// recheckDays replaces the unsure changes of reports in place.
+func (b *Batch) recheckDays(ctx context.Context, changes []Change) error {
 	latest := map[identity]*latestRow{}
 	for i := range changes {
 		if changes[i].unsure {
@@ -117,22 +128,36 @@ type latestRow struct {
 
 // findLatest updates the entry of latest that has the identity of a row, if there is one.
 func (b *Batch) findLatest(row *dataset.Row, latest map[identity]*latestRow) {
-	if b.plan.Convert(row, &b.record) != nil || b.record.NoReport {
+	bad, usable := b.plan.convert(row, &b.record)
+	if !usable || b.record.NoReport {
 		return // a bad row is reported when it changes
 	}
-	c := Change{origin: origin{recency: b.record.Timing.Recency}}
-	c.report, c.column = b.report()
+	c := b.candidate(bad != nil)
 	if latest[c.identity()] == nil { // the ID may have been unknown at the change
 		c.report.Subject = strings.Clone(b.record.Report.Subject)
 	}
-	switch old := latest[c.identity()]; {
-	case old == nil, b.plan.IsLong() && protocol.IsMissing(c.report.Values[0]):
-	case old.rows == 0 || old.recency < c.recency:
-		*old = latestRow{c, 1}
-	case old.recency == c.recency:
-		old.rows++
-		if b.plan.ordered || importer.CompareContent(&c.report, &old.report) > 0 {
-			old.Change = c
+	if old := latest[c.identity()]; old != nil {
+		old.offer(c, b.plan)
+	}
+}
+
+// candidate returns the put of the row that was converted last.
+func (b *Batch) candidate(flawed bool) Change {
+	c := Change{flawed: flawed, origin: origin{recency: b.record.Timing.Recency}}
+	c.report, c.column = b.report()
+	return c
+}
+
+// offer takes another row of the identity into account.
+func (l *latestRow) offer(c Change, p *Plan) {
+	switch {
+	case p.IsLong() && protocol.IsMissing(c.report.Values[0]) && !c.flawed:
+	case l.rows == 0 || l.recency < c.recency:
+		*l = latestRow{c, 1}
+	case l.recency == c.recency:
+		l.rows++
+		if p.ordered || importer.CompareContent(&c.report, &l.report) > 0 {
+			l.Change = c
 		}
 	}
 }

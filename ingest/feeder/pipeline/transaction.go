@@ -20,6 +20,7 @@ type Change struct {
 	report   protocol.Report
 	removes  bool
 	badRow   bool             // with removes: the source still has the row of the subject
+	flawed   bool             // A fault has left a value missing, so the report stays even without values.
 	delisted protocol.Instant // The row of a subject has this delisting date.
 	column   int              // in long format: that of the report's only value
 	origin

@@ -17,7 +17,7 @@ import (
 
 // A source without dates has only the current values of each subject, so their history exists only
 // in the table: a report for each day on which they changed. Nothing may therefore delete it: a row
-// that is gone or bad ends it with a report without values.
+// that is gone or skipped ends it with a report without values.
 
 func (p *Plan) today() int64 { return p.Market().Zone.Day(time.Now().Unix()) }
 

@@ -198,7 +198,10 @@ func (q *quoteLedger) applyRow(out []pipeline.Change, id string, retracts bool) 
 	if f.Quotes.Zone != "" {
 		zone, err := q.zones.of(key)
 		if err != nil {
-			q.skipped[id], q.waiting[id] = err, q.waiting[id].With(row)
+			q.skipped[id] = err
+			if !row.IsUndated() {
+				q.waiting[id] = q.waiting[id].With(row)
+			}
 			return out
 		}
 		clock.Zone = zone
@@ -218,6 +221,9 @@ func (q *quoteLedger) applyRow(out []pipeline.Change, id string, retracts bool) 
 		}
 	}
 	delete(q.waiting, id)
+	if row.IsUndated() {
+		return q.appendWrites(out, key, withhold(tail, clock.StandIn(row), &hours, &clock))
+	}
 	quote, err := clock.Date(row)
 	if err != nil {
 		q.skipped[id] = err
@@ -236,13 +242,25 @@ func (q *quoteLedger) applyRow(out []pipeline.Change, id string, retracts bool) 
 		f.Warn.Once("a quote in " + f.Quotes.From + " has a time in the future; check the clocks and quote-time-zone")
 	}
 	switch {
-	case !tail.Disputes(quote):
+	case row.Bad != "" || !tail.Disputes(quote):
 	case retracts:
 		out = q.appendWrites(out, key, tail.RemoveQuotes(func(stored quotes.Quote) bool { return stored.Day > quote.Day }))
 	default:
 		q.disputed[id] = true
 	}
 	return out
+}
+
+// withhold stores the stand-in for a quote whose time is unknown. That quote may be the subject's
+// current report, so an older price must not pass for it.
+func withhold(tail *quotes.Tail, standIn quotes.Quote, hours *subjectHours, clock *quotes.Clock) []quotes.Quote {
+	switch allowed := hours.effectOf(standIn); {
+	case tail.EndsBlank() || allowed < updatesDay:
+		return nil
+	case allowed == updatesDay:
+		return tail.UpdateQuote(standIn, clock)
+	}
+	return tail.PutQuote(standIn, clock)
 }
 
 func (q *quoteLedger) appendWrites(out []pipeline.Change, key string, writes []quotes.Quote) []pipeline.Change {

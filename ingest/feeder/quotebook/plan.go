@@ -145,8 +145,8 @@ func (p *Plan) ReadAll(ctx context.Context, snapshot string) (_ Rows, err error)
 	var row dataset.Row
 	for err = rows.NextRow(&row); err == nil; err = rows.NextRow(&row) {
 		id, quote := p.convert(&row)
-		if _, repeated := all[id]; repeated {
-			quote = quotes.Row{Bad: "the subject has several rows"}
+		if _, repeated := all[id]; repeated && (quote.Values != nil || quote.Bad == "") { // The subject is valid.
+			quote = quotes.Undated(p.stage.columns, "the subject has several rows")
 		}
 		all[id] = quote
 	}

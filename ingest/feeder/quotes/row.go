@@ -1,6 +1,7 @@
 package quotes
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -15,10 +16,18 @@ import (
 // Row is a row of the source's quotes. The zero value has no quote.
 type Row struct {
 	// Values has the time in seconds, and then the other columns. A time without a zone counts from
-	// 1970 on its own clock.
+	// 1970 on its own clock. The value of a bad cell is missing, and all are if the time is bad.
 	Values []float64
-	Bad    string // why the row cannot be read; Values is then nil
+	Bad    string // This is the first fault of the row, or "".
 }
+
+// Undated returns the row of a quote whose time is unknown.
+func Undated(columns []Column, reason string) Row {
+	return Row{Values: slices.Repeat([]float64{protocol.Missing}, len(columns)), Bad: reason}
+}
+
+// IsUndated reports whether a row that has values is a result of Undated.
+func (r Row) IsUndated() bool { return protocol.IsMissing(r.Values[0]) }
 
 // Equal reports whether two rows have the same content.
 func (r Row) Equal(other Row) bool { return r.Bad == other.Bad && sameValues(r.Values, other.Values) }
@@ -36,7 +45,7 @@ func ReadRow(columns []Column, fields [][]byte, types []cells.Type) Row {
 	if !slices.ContainsFunc(fields, func(field []byte) bool { return len(field) > 0 }) {
 		return Row{}
 	}
-	values := make([]float64, len(columns))
+	values, bad := make([]float64, len(columns)), ""
 	for i, c := range columns {
 		var err error
 		text := string(fields[i])
@@ -48,11 +57,16 @@ func ReadRow(columns []Column, fields [][]byte, types []cells.Type) Row {
 		default:
 			values[i], err = cells.Plain(text)
 		}
-		if err != nil {
-			return Row{Bad: fmt.Sprintf("%s is %.60q: %v", c.Name, text, err)}
+		if err == nil {
+			continue
 		}
+		bad = cmp.Or(bad, fmt.Sprintf("%s is %.60q: %v", c.Name, text, err))
+		if i == 0 {
+			return Undated(columns, bad)
+		}
+		values[i] = protocol.Missing
 	}
-	return Row{Values: values}
+	return Row{Values: values, Bad: bad}
 }
 
 var errTime = errors.New("expected a time, or Unix seconds")
@@ -112,6 +126,13 @@ func (c *Clock) Date(r Row) (Quote, error) {
 			protocol.AppendTime(nil, q.Time()))
 	}
 	return q, nil
+}
+
+// StandIn returns the report of an undated row, which has the present time and no other value.
+func (c *Clock) StandIn(r Row) Quote {
+	q := Quote{Day: c.dayOf(c.Now), Values: slices.Clone(r.Values)}
+	q.Values[0] = float64(c.Now)
+	return q
 }
 
 // IsAhead reports whether the time of a quote has not come yet.

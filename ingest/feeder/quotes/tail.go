@@ -16,6 +16,10 @@ type Quote struct {
 // Time returns the time of the quote in Unix seconds.
 func (q Quote) Time() int64 { return int64(q.Values[0]) }
 
+func (q Quote) hasNumber() bool {
+	return slices.ContainsFunc(q.Values[1:], func(v float64) bool { return !protocol.IsMissing(v) })
+}
+
 // Tail is the end of a subject's stored reports: its newest bars, and the quotes after them. Its
 // methods return the writes that keep the table equal to it, in which a Quote without values is a
 // removal.
@@ -125,6 +129,12 @@ func (t *Tail) HasBar() bool { return len(t.bars) > 0 }
 // HasQuote reports whether the report of a day is a quote that follows the bars.
 func (t *Tail) HasQuote(day int64) bool { return day > t.newestBar() && t.find(day) >= 0 }
 
+// EndsBlank reports whether the newest report is a quote without any number.
+func (t *Tail) EndsBlank() bool {
+	newest := t.Newest()
+	return t.HasQuote(newest) && !t.quotes[t.find(newest)].hasNumber()
+}
+
 // PutBar notes a bar, and removes the quotes up to its date. If the bar has the identity of its
 // day's quote, it replaces that quote without a removal. values are those of the bar for the
 // columns of the quotes, or nil if they are unknown. The tail keeps them.
@@ -201,8 +211,7 @@ func (t *Tail) align(current Quote, c *Clock) (writes []Quote) {
 // Disputes reports whether the source's current quote shows that stored quotes of later days were
 // mistakes. A quote without any number, or from before the newest bar, may be the mistake itself.
 func (t *Tail) Disputes(current Quote) bool {
-	return current.Day >= t.newestBar() && current.Day < t.Newest() &&
-		slices.ContainsFunc(current.Values[1:], func(v float64) bool { return !protocol.IsMissing(v) })
+	return current.Day >= t.newestBar() && current.Day < t.Newest() && current.hasNumber()
 }
 
 // RemoveQuotes removes the quotes that a test selects.

@@ -20,7 +20,7 @@ func Failing(f *protocol.Feed) bool { return f.Failing && !strings.HasPrefix(f.L
 // Findings are the keys of a JSON cursor that nodes and commands show.
 type Findings struct {
 	Repaired int64 `json:"repaired,omitempty"`     // differences that comparisons have found under replication
-	Skipped  int   `json:"skipped_rows,omitempty"` // bad rows that the table lacks
+	Skipped  int   `json:"skipped_rows,omitempty"` // bad rows that the table lacks, wholly or in part
 	// Undated is the day of the first copy of a source without dates. 0 = the source has dates.
 	Undated int64 `json:"undated_before,omitempty"`
 	// QuoteTime is the indicator that has the time of a quote. A report is a quote exactly if it
@@ -28,8 +28,6 @@ type Findings struct {
 	QuoteTime string `json:"quote_time,omitempty"`
 	// Emptied is when the table has lost its last row; 0 = it has not, or that was accepted.
 	Emptied int64 `json:"empty,omitempty"`
-	// SkipsSince is when the feed began to skip bad rows; 0 = it skips none.
-	SkipsSince int64 `json:"skips_since,omitempty"`
 	// Archive says that the source is not expected to get new reports.
 	Archive bool `json:"archive,omitempty"`
 }
@@ -68,9 +66,6 @@ func EmptiedAt(f *protocol.Feed) int64 {
 	}
 	return FindingsOf(f).Emptied
 }
-
-// skipsRows reports whether Findings.SkipsSince is set, without parsing the cursor.
-func skipsRows(f *protocol.Feed) bool { return strings.Contains(f.Cursor, `"skips_since":`) }
 
 // IsArchive returns Findings.Archive, without parsing the cursor.
 func IsArchive(f *protocol.Feed) bool { return strings.Contains(f.Cursor, `"archive":true`) }

@@ -180,7 +180,7 @@ func (w *world) pollFile(sections string) *feeder {
 
 func TestPollsKeepTheBadRowsOfOtherSubjects(t *testing.T) {
 	w := postgres(t, unmarkedTable+"; INSERT INTO reports VALUES ('e', '2023-12-31', NULL, 'Infinity', 0)")
-	w.rows += " WHERE v < 1e9"
+	w.rows = withoutBadCells
 	f := w.pollFile("[feed fin]\nfrom = reports\nignore = id").says("polling")
 	w.db.Exec("UPDATE reports SET v = 9 WHERE subject = 'a'")
 	f.hasRead(3)

@@ -43,8 +43,11 @@ func TestVerifyFailsOnMoreBadRowsThanTheFeedSkips(t *testing.T) {
 	w.feed().says("streaming").stop()
 	w.db.Exec(bad)
 	w.run(1, w.confirmed("verify fin"), "1 rows of the source are rejected, and the feed skips at most 0")
-	w.feed("-max-errors", "1").says("streaming").stop()
-	w.run(0, w.confirmed("verify fin"), "1 rejected rows are not in the table, which the feed's -max-errors 1 allows")
+	f := w.feed("-max-errors", "1").says("streaming")
+	verify := w.confirmed("verify fin")
+	w.eventually(func() error { return w.command(verify...).Run() })
+	f.stop()
+	w.run(0, w.confirmed("verify fin"), "1 rejected rows are wholly or partly missing from the table, which the feed's -max-errors 1 allows")
 	w.db.Exec(bad)
 	w.run(1, w.confirmed("verify fin"), "2 rows of the source are rejected")
 }

@@ -64,7 +64,7 @@ func (w *world) marketDifference() error {
 	const joined = " JOIN companies c ON c.id = company_id"
 	for _, c := range [][3]string{
 		{"reports", "revenue", "period_end, filed_at, revenue FROM reports" + joined},
-		{"prices", "close", "day, NULL, close FROM prices" + joined + " WHERE close < 1e30"},
+		{"prices", "close", "day, NULL, CASE WHEN close < 1e30 THEN close END FROM prices" + joined},
 		{"metrics", "x y", "period_end, NULL, max(CASE metric WHEN 'x' THEN value END), max(CASE metric WHEN 'y' THEN value END) FROM metrics" +
 			joined + " GROUP BY ticker, period_end HAVING count(value) > 0"},
 	} {

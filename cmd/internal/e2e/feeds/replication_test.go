@@ -186,7 +186,7 @@ func TestBadRowIsNamedAndStopsTheFeed(t *testing.T) {
 	const named = `the row has subject="b", report_date="2023-12-31"`
 	f.ends(1, "column v", named, "-max-errors")
 	w.feed().ends(1, named) // now the copy finds it
-	w.rows += " WHERE v <> 'Infinity'"
+	w.rows = withoutBadCells
 	f = w.feed("-max-errors", "1").says("streaming")
 	w.change("UPDATE reports SET v = 2 WHERE subject = 'b'; UPDATE reports SET v = 'Infinity' WHERE subject = 'c'")
 	w.db.Exec("UPDATE reports SET v = 'Infinity' WHERE subject = 'd'")

@@ -360,7 +360,7 @@ func (p *poller) readChanges(ctx context.Context, mark source.Mark) error {
 		if p.seen[hash] {
 			continue
 		}
-		b.Remove(&r.Row, 0) // a row that has become bad loses its report, as in a copy
+		b.Remove(&r.Row, 0) // A row that has become empty loses its report, as in a copy.
 		if err := b.Put(&r.Row, 0); err != nil {
 			return p.session.Suspend(ctx, err)
 		}
@@ -381,8 +381,8 @@ func (p *poller) readChanges(ctx context.Context, mark source.Mark) error {
 
 // store writes the rows that a batch has collected.
 func (p *poller) store(ctx context.Context, b *pipeline.Batch, position string) error {
-	changes := b.Take()
-	if err := b.Recheck(ctx, changes); err != nil {
+	changes, err := b.Recheck(ctx, b.Take())
+	if err != nil {
 		return err
 	}
 	if len(changes) > 0 {

@@ -124,7 +124,7 @@ func (i *input) version(row, old *pglogrepl.TupleData) (hash uint64) {
 }
 
 // apply adds a row that was inserted (before is nil), deleted (after is nil) or updated. A row that
-// becomes bad and is skipped loses its report, as it would in a copy.
+// loses its valid identity loses its report, as it would in a copy.
 func (i *input) apply(ctx context.Context, c *control, xid uint32, commit pglogrepl.LSN, before, after *pglogrepl.TupleData) error {
 	if i.fields == nil {
 		if err := i.checkLayout(ctx, c); err != nil {

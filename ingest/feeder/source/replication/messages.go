@@ -186,7 +186,7 @@ func (a *applier) store(ctx context.Context, f *feedStream, changes []pipeline.C
 		}
 		if err == nil {
 			limited, cancel := context.WithTimeout(ctx, recheckWithin)
-			err = f.batch.Recheck(limited, changes)
+			changes, err = f.batch.Recheck(limited, changes)
 			cancel()
 		}
 		if err != nil {
