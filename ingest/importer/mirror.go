@@ -45,7 +45,7 @@ type MirrorOptions struct {
 	// skips it as a rejected row, unless OnExcess fails. With nil, such a row fails the mirror.
 	OnExcess func(Excess) error
 	// OnRepeat receives each identity that several rows have; with Parts, for each such column. The
-	// report then stays as long as it equals any of the rows. With nil or Ordered, the last wins.
+	// values in which the rows differ are then missing. With nil or Ordered, the last row wins.
 	OnRepeat func(id *protocol.Report, column, rows int)
 	Ordered  bool
 	// Withheld is called after the source is read, with the report dates of each subject. The

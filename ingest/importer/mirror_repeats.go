@@ -1,83 +1,94 @@
 package importer
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A database returns rows in any order, so "the last row wins" would let a report alternate between
-// the rows that share its identity. With MirrorOptions.OnRepeat, the stored row stays instead.
+// A database returns rows in any order, so nothing says which of the rows that share an identity is
+// right. With MirrorOptions.OnRepeat, their report has only what they agree on.
 
 // Repeats describes the rows of a source that share an identity with another row.
 type Repeats struct {
 	Rows       int
-	Identities int      // one row of each is stored
+	Identities int      // each gives one report
 	Examples   []string // the first identities
 }
 
-// CompareContent orders the reports of one identity, for a choice that ignores their order.
-func CompareContent(a, b *protocol.Report) int {
-	return cmp.Or(slices.Compare(a.Values, b.Values), strings.Compare(a.Period, b.Period), cmp.Compare(a.Year, b.Year))
+// Agreed returns what two reports of one identity agree on. A value in which they differ is
+// missing, and stays missing if the result meets further reports.
+func Agreed(a, b *protocol.Report) protocol.Report {
+	both := *a
+	both.Values = make([]float64, max(len(a.Values), len(b.Values)))
+	for column := range both.Values {
+		both.Values[column] = valueAt(a.Values, column)
+		if both.Values[column] != valueAt(b.Values, column) {
+			both.Values[column] = protocol.Missing
+		}
+	}
+	if a.Period != b.Period {
+		both.Period = ""
+	}
+	if a.Year != b.Year {
+		both.Year = 0
+	}
+	return both
 }
 
-// findRepeats reports the identities that several of a subject's sorted rows have, and gives the
-// last row of each its alternatives. In a market zone, only the rows of a day's latest time count.
+// findRepeats reports the identities that several of a subject's sorted rows have, and clears the
+// values in which they conflict. In a market zone, only the rows of a day's latest time count.
 func (d *differ) findRepeats(rows []sourceRow) {
 	for end := len(rows); end > 1 && d.mo.OnRepeat != nil; {
-		last := &rows[end-1]
-		for end--; end > 0 && compareRows(&rows[end-1].Report, &last.Report) == 0; end-- {
-			if rows[end-1].recency == last.recency {
-				last.alternatives = append(last.alternatives, rows[end-1].Report)
-			}
+		start := end - 1
+		for start > 0 && compareRows(&rows[start-1].Report, &rows[end-1].Report) == 0 {
+			start--
 		}
-		if last.alternatives == nil {
+		switch same := rows[start:end]; {
+		case len(same) == 1:
+		case d.mo.Parts:
+			d.settleParts(same)
+		default:
+			d.settleRows(same)
+		}
+		end = start
+	}
+}
+
+// settleRows gives the last of the rows of one identity what they agree on.
+func (d *differ) settleRows(same []sourceRow) {
+	last, count := &same[len(same)-1], 1
+	for i := range len(same) - 1 {
+		if same[i].recency != last.recency {
 			continue
 		}
-		d.reportRepeat(last)
-		if d.mo.Ordered || d.mo.Parts {
-			last.alternatives = nil
-		} else if d.table.Amendments == protocol.AmendmentsMerge { // inherited values hide which row is stored
-			last.Report = slices.MaxFunc(append(last.alternatives, last.Report), func(a, b protocol.Report) int { return CompareContent(&a, &b) })
-			last.seen, last.alternatives = last.Values, nil
+		count++
+		if !d.mo.Ordered {
+			last.Report = Agreed(&last.Report, &same[i].Report)
+			last.seen = last.Values
 		}
+	}
+	if count > 1 {
+		d.mo.OnRepeat(&last.Report, 0, count)
 	}
 }
 
-// reportRepeat reports a row with alternatives. Parts repeat only the values that they share.
-func (d *differ) reportRepeat(r *sourceRow) {
-	if !d.mo.Parts {
-		d.mo.OnRepeat(&r.Report, 0, 1+len(r.alternatives))
-		return
-	}
-	rows := map[int]int{} // by column
-	for _, part := range append(r.alternatives, r.Report) {
-		for column, value := range part.Values {
-			if !protocol.IsMissing(value) {
-				rows[column]++
+// settleParts is settleRows for the parts of a report, which repeat only the values that they share.
+func (d *differ) settleParts(parts []sourceRow) {
+	last, values := &parts[len(parts)-1], map[int][]float64{} // The key is the column.
+	for i := range parts {
+		for column, value := range parts[i].Values {
+			if parts[i].recency == last.recency && !protocol.IsMissing(value) {
+				values[column] = append(values[column], value)
 			}
 		}
 	}
-	for column, n := range rows {
-		if n > 1 {
-			d.mo.OnRepeat(&r.Report, column, n)
+	for column, all := range values {
+		if len(all) > 1 {
+			d.mo.OnRepeat(&last.Report, column, len(all))
 		}
-	}
-}
-
-// preferStored replaces a row by its alternative that equals a stored report, if there is one.
-func (d *differ) preferStored(r *sourceRow, res *protocol.Result, i int) {
-	for _, other := range r.alternatives {
-		same := other.Period == res.Heads[i].Period && cmp.Or(other.Year, times.Year(other.ReportDate)) == res.Heads[i].Year
-		for j, column := range d.columns {
-			same = same && sameValue(res.Value(i, j), valueAt(other.Values, column))
-		}
-		if same {
-			r.Report, r.seen = other, other.Values
-			return
+		for i := 0; slices.Min(all) != slices.Max(all) && i < len(parts); i++ {
+			parts[i].Values = withValue(parts[i].Values, column, protocol.Missing)
 		}
 	}
 }

@@ -28,8 +28,7 @@ type sourceRow struct {
 	values  int  // that differ
 	rewrite bool // although it seems equal
 
-	recency      dataset.Recency
-	alternatives []protocol.Report // see findRepeats
+	recency dataset.Recency
 }
 
 // sourceSeries are the reports of a subject in the source, ordered by compareRows.
@@ -207,9 +206,6 @@ func (s *sourceRow) join(earlier *sourceRow) (disjoint bool) {
 			own = other
 		} else if !protocol.IsMissing(other) {
 			disjoint = false
-			if s.recency == earlier.recency { // the order of the parts must not matter
-				own = max(own, other)
-			}
 		}
 		values[column] = own
 	}
@@ -324,7 +320,6 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 		return
 	}
 	r := &s.rows[at]
-	d.preferStored(r, res, i)
 	d.protectValues(r, &id, res, i)
 	for j, column := range d.columns {
 		stored, read := res.Value(i, j), valueAt(r.seen, column)

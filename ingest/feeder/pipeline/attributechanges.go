@@ -13,14 +13,14 @@ import (
 // several rows, a change only says which subject to read again.
 type attributeChanges struct {
 	batch  *Batch
-	unites bool          // see Feed.UnitesRows
+	unites bool          // see Feed.unitesRows
 	reread bool          // rows are those of the next changes that are stored
 	rows   []members.Row // all rows of their subjects, and maybe of others
 	badIDs []string      // of the bad rows among them, if the feed hides subjects
 }
 
-// UnitesRows reports whether a subject may have several rows, whose topics and tags add up.
-func (f *Feed) UnitesRows(p *Plan) bool {
+// unitesRows reports whether a subject may have several rows, whose topics and tags add up.
+func (f *Feed) unitesRows(p *Plan) bool {
 	return !p.HasReports() && f.ID == "" && p.Attributes().Set&members.ListFields != 0
 }
 
@@ -36,7 +36,7 @@ func (a *attributeChanges) field() int {
 func (a *attributeChanges) originOf(row *dataset.Row) origin {
 	b, f := a.batch, a.batch.feed
 	unites := !b.Unique && a.unites
-	needsAll := unites || f.Members || f.repeats.watched() || b.mapped.Effective.Given
+	needsAll := unites || b.Unindexed || f.Members || f.repeats.watched() || b.mapped.Effective.Given
 	if !needsAll {
 		return origin{}
 	}

@@ -21,6 +21,9 @@ type Batch struct {
 	Rereads bool
 	// Unique says that the source has at most one row of each identity.
 	Unique bool
+	// Unindexed says that a table is known to lack a unique index on the identity: see FindDuplicates.
+	// It is false for queries, whose keys are unknown.
+	Unindexed bool
 
 	session *Session
 	feed    *Feed
@@ -51,7 +54,7 @@ func (s *Session) NewBatch(p *Plan) *Batch {
 	s.Feed.Mapper.note(&s.Cursor, p) // for a cursor of an earlier release
 	b := &Batch{session: s, feed: s.Feed, plan: p, mapped: p.attributes(), limit: s.Feed.Record.WriteBytes(), day: p.today(),
 		described: map[string]*protocol.SubjectUpdate{}}
-	b.attributes = attributeChanges{batch: b, unites: s.Feed.UnitesRows(p)}
+	b.attributes = attributeChanges{batch: b, unites: s.Feed.unitesRows(p)}
 	return b
 }
 

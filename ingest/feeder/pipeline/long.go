@@ -21,6 +21,7 @@ type longReader struct {
 	*Reader
 	report  protocol.Report // so far; no Subject = none
 	guesses *dataset.Guesses
+	given   map[int]bool // These columns of the report have had a row.
 }
 
 // Next implements dataset.Source.
@@ -43,11 +44,13 @@ func (l *longReader) Next(rec *dataset.Record) error {
 		if begins {
 			l.report = rec.Report
 			l.report.Subject, l.report.Values = strings.Clone(rec.Report.Subject), nil
+			clear(l.given)
 		}
 		l.report.Values = widened(l.report.Values, len(l.Columns()))
-		if !protocol.IsMissing(l.report.Values[column]) {
+		if l.given[column] {
 			value = l.repeatValue(&l.report, column, value)
 		}
+		l.given[column] = true
 		if l.report.Values[column] = value; begins && done.Subject != "" {
 			done.Values = widened(done.Values, len(l.Columns()))
 			*rec = dataset.Record{Report: done, Line: rec.Line - 1, Guesses: l.guesses}

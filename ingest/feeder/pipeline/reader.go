@@ -185,7 +185,7 @@ func (r *Reader) source(ctx context.Context) dataset.Source {
 	case r.IsLong() && r.Market().Zone.Given():
 		return &longDaysReader{Reader: r}
 	case r.IsLong():
-		return &longReader{Reader: r}
+		return &longReader{Reader: r, given: map[int]bool{}}
 	case r.feed.DatedBy != "":
 		return &undatedReader{Reader: r, ctx: ctx, places: map[string]int{}}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Of the rows that share an identity, only one is stored. Comparisons find them, and they degrade
+// Rows that share an identity give one report, with the values that they agree on, and they degrade
 // the feed. A change of such a row says nothing about the others, so the source is asked for them.
 
 // maxRepeats bounds the identities that are remembered. Further ones are only counted.
@@ -160,7 +160,7 @@ func (r *repeats) summary() string {
 
 // RepeatsText counts the rows that share an identity, and gives the remedy.
 func RepeatsText(r importer.Repeats) string {
-	return fmt.Sprintf("%d rows share an identity with another row, and the feed keeps only %d of them; correct the source, select or sum "+
+	return fmt.Sprintf("%d rows share an identity with another row, and the feed reduces them to %d; correct the source, select or sum "+
 		"the rows in a query, or tell reports apart with report-type or declare-date", r.Rows, r.Identities)
 }
 
@@ -209,10 +209,14 @@ func (r *Reader) repeatReport(report *protocol.Report, column, rows int) {
 	r.repeats.addRows(r.feed.repeatOf(r.Plan, report, column), rows-1)
 }
 
-// repeatValue counts another row for a value in long format, and returns the value that is kept.
+// repeatValue counts another row for a value in long format, and returns the value that is kept. It
+// is missing once two rows have differed.
 func (r *Reader) repeatValue(report *protocol.Report, column int, value float64) float64 {
 	r.repeats.addRows(r.feed.repeatOf(r.Plan, report, column), 1)
-	return max(report.Values[column], value)
+	if report.Values[column] != value {
+		return protocol.Missing
+	}
+	return value
 }
 
 var (

@@ -35,15 +35,18 @@ const maxListedSubjects = 10_000
 func (b *Batch) originOf(c *Change, row *dataset.Row) origin {
 	p, declared := b.plan, c.report.DeclareDate
 	b.timed = b.timed || b.record.Timing.Timed || b.feed.DatedBy != ""
+	clears := c.removes || p.IsLong() && protocol.IsMissing(c.report.Values[0])
 	// With skip-empty, a removed row may be an empty duplicate, which no comparison has counted.
 	o := origin{unsure: b.mayRepeat(c) || b.record.Empty && !b.Unique}
 	if p.Market().Zone.Given() && b.feed.DatedBy == "" {
 		shared := p.Market().Daily || declared.Given && declared.Seconds%protocol.SecondsPerDay == 0
-		clears := c.removes || p.IsLong() && protocol.IsMissing(c.report.Values[0])
 		o.recency, o.unsure = b.record.Timing.Recency, o.unsure || shared && (clears || b.Rereads)
 	}
+	if b.Unindexed && !p.hasWholeReports(b.feed) {
+		o.unsure = true // FindDuplicates cannot tell from the table which rows such a source has.
+	}
 	_, o.doubted = b.feed.bad.doubts[c.report.Subject]
-	if o.unsure = o.unsure || o.doubted; o.unsure {
+	if o.unsure = o.unsure || o.doubted; o.unsure || b.Unindexed {
 		o.key = p.spelling(row, p.subjectField())
 	}
 	return o
@@ -156,9 +159,10 @@ func (l *latestRow) offer(c Change, p *Plan) {
 		*l = latestRow{c, 1}
 	case l.recency == c.recency:
 		l.rows++
-		if p.ordered || importer.CompareContent(&c.report, &l.report) > 0 {
-			l.Change = c
+		if !p.ordered {
+			c.report, c.flawed = importer.Agreed(&c.report, &l.report), true
 		}
+		l.Change = c
 	}
 }
 

@@ -21,6 +21,8 @@ type Change struct {
 	removes  bool
 	badRow   bool             // with removes: the source still has the row of the subject
 	flawed   bool             // A fault has left a value missing, so the report stays even without values.
+	inserts  bool             // The transaction of a put has removed no earlier row of its identity.
+	crowded  bool             // That transaction has left several rows of the identity.
 	delisted protocol.Instant // The row of a subject has this delisting date.
 	column   int              // in long format: that of the report's only value
 	origin
@@ -121,6 +123,7 @@ func (e *edit) latest() Change {
 		}
 	}
 	c := best.Change
+	c.inserts, c.crowded = !e.removal.removes, len(e.added) > 1
 	if e.removal.unsure && e.removal.recency > c.recency { // an unchanged row may lie in between
 		c.unsure, c.key = true, e.removal.key
 	}

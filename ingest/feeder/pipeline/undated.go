@@ -150,9 +150,10 @@ func (u *undatedReader) fill(rec *dataset.Record) error {
 			return
 		}
 		u.repeats.addRows(subjectID(r.Subject), 1)
-		if u.ordered || importer.CompareContent(&r, &u.current[at].report) > 0 {
-			u.current[at].report = r
+		if !u.ordered {
+			r = importer.Agreed(&r, &u.current[at].report)
 		}
+		u.current[at].report = r
 	}
 	for u.places != nil {
 		if err := u.Reader.Next(rec); err == nil {

@@ -78,6 +78,9 @@ func (w *Writer) RequireCopy(ctx context.Context, reason error) error {
 }
 
 func (w *Writer) send(ctx context.Context, req *protocol.FeedWrite, cursor string) error {
+	if err := w.resolveTopics(ctx, req); err != nil {
+		return err
+	}
 	status := w.record.Status.report(w.record.o.Heartbeat)
 	status.Error = cmp.Or(req.Status.Error, status.Error)
 	req.Status = status

@@ -31,7 +31,8 @@ func TestLongFormatWithTwoSpellingsOfAnID(t *testing.T) {
 		INSERT INTO firm VALUES ('ab', 'a'), ('cd', 'c');
 		INSERT INTO fin (firm, metric, value) VALUES ('ab', 'v', 1), ('AB', 'v', 2), ('Ab', 'w', 3), ('cd', 'v', 4)`
 	replicatedAndPolled(t, schema, func(w *world, keys string) {
-		w.ids, w.rows = words("v w"), `SELECT subject, report_date, NULL, max(value) FILTER (WHERE metric = 'v'),
+		w.ids, w.rows = words("v w"), `SELECT subject, report_date, NULL,
+			CASE count(*) FILTER (WHERE metric = 'v') WHEN 1 THEN max(value) FILTER (WHERE metric = 'v') END,
 			max(value) FILTER (WHERE metric = 'w') FROM fin JOIN firm ON id = fin.firm GROUP BY 1, 2`
 		w.launch("-config", w.sections(keys+"[feed firm] | from = firm | id = id | "+
 			"[feed fin] | from = fin | subject = firm | references = firm | indicator = metric | value = value"))

@@ -104,6 +104,19 @@ func TestAFirstCopyThatOnlyAddsAndChangesNeedsNoKey(t *testing.T) {
 	w.eventually(w.difference)
 }
 
+func TestAFeedOfReportsAddsItsTopics(t *testing.T) {
+	const schema = `CREATE TABLE reports (subject text, report_date date, v int, topics text, PRIMARY KEY (subject, report_date));
+		INSERT INTO reports VALUES ('a', '2024-01-01', 1, 'us')`
+	replicatedAndPolled(t, schema, func(w *world, keys string) {
+		w.imports("", "subject,name,topics\na,Alder,big\n")
+		w.launch("-config", w.sections(keys+"[feed fin] | from = reports"))
+		w.describes(2024, "Alder big us")
+		w.db.Exec("INSERT INTO reports VALUES ('a', '2024-04-01', 2, 'oil')")
+		w.describes(2024, "Alder big oil us")
+		w.verifies("fin")
+	})
+}
+
 func TestADryRunFindsEveryKindOfLoss(t *testing.T) {
 	w := postgres(t, `CREATE TABLE source (subject text, report_date date, effective date, v int, name text, topics text);
 		INSERT INTO source VALUES ('a', '2024-01-01', '2022-01-01', 1, 'New', 'big')`)
@@ -114,7 +127,6 @@ func TestADryRunFindsEveryKindOfLoss(t *testing.T) {
 	for section, loss := range map[string]string{
 		"subject, report_date, v FROM source | table = labelled":      "clear 2 values",
 		"subject, v FROM source | table = counts | dated-by = commit": "clear 1 values",
-		"subject, report_date, v, topics FROM source":                 "from 1 subjects",
 		"subject, topics FROM source | members = true":                "from 1 subjects",
 		"subject, effective, name FROM source":                        "from 1 subjects",
 	} {

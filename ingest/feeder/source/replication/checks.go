@@ -186,9 +186,6 @@ func (r *replicator) checkTable(ctx context.Context, m *mappedTable) error {
 	case problem != "":
 		m.feed.Warn.Once(problem)
 	}
-	if !cat.isUnique(m.plan, false) && !m.feed.UnitesRows(m.plan) {
-		m.feed.Warn.Once("no unique index covers the columns that identify a report; if two rows share them, deleting either removes the report")
-	}
 	return nil
 }
 

@@ -96,6 +96,7 @@ func (i *input) setLayout(m *pglogrepl.RelationMessage, cat *catalog) (ok bool) 
 	i.distinct, i.unique = nil, cat.isUnique(i.plan, true)
 	if batch, ok := i.rows.(*pipeline.Batch); ok {
 		batch.Unique = cat.isUnique(i.plan, false)
+		batch.Unindexed = !batch.Unique
 	}
 	used := i.plan.Names(i.plan.Mapped)
 	whole := cat.sendsOld(used...) && !slices.ContainsFunc(m.Columns, func(c *pglogrepl.RelationMessageColumn) bool { return c.Flags == 0 })

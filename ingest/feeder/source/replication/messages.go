@@ -179,6 +179,9 @@ var errRecheck = fmt.Errorf("%w: rows were deleted", fault.ErrRestart)
 
 // store writes changes of a feed, up to its last transaction.
 func (a *applier) store(ctx context.Context, f *feedStream, changes []pipeline.Change, position string) error {
+	if err := f.batch.FindDuplicates(ctx, changes); err != nil {
+		return err
+	}
 	if pipeline.NeedsRecheck(changes) {
 		err := a.queries.awaitVisible(ctx, f.xid)
 		if err != nil && !errors.Is(err, errInvisible) {
