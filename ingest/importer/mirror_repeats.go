@@ -73,7 +73,7 @@ func (d *differ) settleRows(same []sourceRow) {
 	}
 }
 
-// settleParts is settleRows for the parts of a report, which repeat only the values that they share.
+// settleParts is settleRows for the parts of a report, which repeat only their shared values.
 func (d *differ) settleParts(parts []sourceRow) {
 	last, values := &parts[len(parts)-1], map[int][]float64{} // The key is the column.
 	for i := range parts {

@@ -21,8 +21,8 @@ type Batch struct {
 	Rereads bool
 	// Unique says that the source has at most one row of each identity.
 	Unique bool
-	// Unindexed says that a table is known to lack a unique index on the identity: see FindDuplicates.
-	// It is false for queries, whose keys are unknown.
+	// Unindexed says that a table is known to lack a unique index on the identity: see
+	// FindDuplicates. It is false for queries, whose keys are unknown.
 	Unindexed bool
 
 	session *Session
