@@ -41,6 +41,37 @@ func TestChangesOfPartitionsThatAreNotSent(t *testing.T) {
 	f.ends(1, "public.fast is unlogged")
 }
 
+func TestAnEmptyPartitionCausesNoCopy(t *testing.T) {
+	for name, start := range map[string]func(*world) *feeder{
+		"single":     func(w *world) *feeder { return w.feed() },
+		"configured": func(w *world) *feeder { return w.launch("-config", w.sections("[feed fin] | from = reports")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			const adopted = "new partitions, which are empty"
+			w := postgres(t, partitionedTable+"; CREATE TABLE spare PARTITION OF reports FOR VALUES IN ('z')")
+			w.rows = undeclaredRows
+			first := start(w).says("streaming")
+			w.db.Exec("CREATE TABLE three PARTITION OF reports FOR VALUES IN ('e')")
+			first.says(adopted)
+			w.change("INSERT INTO reports VALUES ('e', '2024-01-01', 2)")
+			first.stop()
+
+			w.db.Exec(`CREATE TABLE four PARTITION OF reports FOR VALUES IN ('f') PARTITION BY RANGE (report_date);
+				CREATE TABLE below PARTITION OF four DEFAULT`)
+			second := start(w).says(adopted)
+			w.change("INSERT INTO reports VALUES ('f', '2024-01-01', 3)")
+			if n := first.copies() + second.copies(); n != 1 {
+				t.Errorf("%d copies, want 1", n)
+			}
+
+			// PostgreSQL sends none of these rows.
+			w.change(`CREATE TABLE five (LIKE reports); INSERT INTO five VALUES ('g', '2024-01-01', 4);
+				ALTER TABLE reports ATTACH PARTITION five FOR VALUES IN ('g')`)
+			w.change("TRUNCATE three")
+		})
+	}
+}
+
 func TestRenamedEnumLabelCopiesAgain(t *testing.T) {
 	w := postgres(t, "CREATE TYPE code AS ENUM ('a', 'b', 'c', 'd'); CREATE DOMAIN ticker AS code;"+
 		strings.Replace(reportsTable, "subject text", "subject ticker", 1))

@@ -120,6 +120,9 @@ func (s *session) watch(ctx context.Context, f *feedStream) error {
 		s.upstream.Recheck(ctx)
 		var now *mappedTable
 		problem := s.stream.checkUnchanged(ctx, f.mappedTable)
+		if errors.Is(problem, errAltered) {
+			problem = s.adoptPartitions(ctx, f)
+		}
 		if problem != nil && !s.Feed.Policy.FailsAlone { // a new session continues from the slot
 			return problem
 		}

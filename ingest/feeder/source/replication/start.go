@@ -73,6 +73,11 @@ func (s *stream) addSession(ctx context.Context, one *pipeline.Session, slot *sl
 		st.first.session = one
 		st.why = st.first.whyCopy(slot, s.system)
 		if st.why != "" {
+			if err := st.omitNewPartitions(ctx, slot); err != nil {
+				return err
+			}
+		}
+		if st.why != "" {
 			if err := st.widenFirst(ctx, slot); err != nil {
 				return err
 			}

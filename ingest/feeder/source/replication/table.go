@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
-	"slices"
 
 	"github.com/jackc/pglogrepl"
 
@@ -106,10 +104,7 @@ var errAltered = fmt.Errorf("%w: the definition, the storage or the publication 
 // checkUnchanged returns errAltered if an inspection is out of date.
 func (r *replicator) checkUnchanged(ctx context.Context, m *mappedTable) error {
 	now, err := r.readTable(ctx, m.feed)
-	same := func(a, b *mappedTable) bool {
-		return a.published == b.published && reflect.DeepEqual(a.catalog, b.catalog)
-	}
-	if err == nil && !slices.EqualFunc(now.tables(), m.tables(), same) {
+	if err == nil && !now.equals(m) {
 		return errAltered
 	}
 	return err
