@@ -123,6 +123,8 @@ type Transactions struct {
 type Transaction struct {
 	// ID stays the same in all readings. It is needed unless Began is the exact start.
 	ID string
+	// Process is set if the transactions of one process can share a start, as those of a script do.
+	Process string
 	// Began is a Unix time, or 0 if the source does not disclose it.
 	Began int64
 	// Successor says that the work may have begun earlier, as an entry that is no successor.

@@ -160,7 +160,7 @@ func (w *watermark) readCeiling(ctx context.Context, origin source.Source, clock
 	}
 	offset := w.now - clock.Now
 	if w.horizon == nil {
-		w.horizon = newHorizon(min(w.now-w.longest, w.resumed) - offset)
+		w.horizon = newHorizon(min(w.now-w.longest, w.resumed)-offset, w.longest)
 	}
 	w.ceiling, w.hidden = math.MaxInt64, transactions.Hidden
 	if earliest := w.horizon.advance(clock.Now, transactions.Open); earliest < clock.Now {

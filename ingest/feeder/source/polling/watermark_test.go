@@ -52,7 +52,7 @@ func TestAWatermarkStaysBeforeAnOpenTransaction(t *testing.T) {
 
 func TestTheHorizonPrecedesEveryTransaction(t *testing.T) {
 	type open = []source.Transaction
-	h := newHorizon(50)
+	h := newHorizon(50, 400)
 	for i, reading := range []struct {
 		what string
 		open open
@@ -68,6 +68,15 @@ func TestTheHorizonPrecedesEveryTransaction(t *testing.T) {
 		{"its transaction", open{{ID: "r", Began: 790, Successor: true}}, 610},
 		{"an idle source", nil, 900},
 		{"an old transaction that has begun to write", open{{ID: "s", Began: 20, Successor: true}}, 20},
+		{"the first transaction of a script", open{{ID: "c", Process: "7"}}, 1000},
+		{"its second transaction", open{{ID: "d", Process: "7"}}, 1000},
+		{"the moment before its third", nil, 1000},
+		{"its third transaction", open{{ID: "e", Process: "7"}}, 1000},
+		{"its fourth transaction", open{{ID: "f", Process: "7"}}, 1000},
+		{"a process that stays busy beyond the limit", open{{ID: "g", Process: "7"}}, 1100},
+		{"the first reading without that process", nil, 1100},
+		{"the second such reading", nil, 1800},
+		{"a later transaction of that process", open{{ID: "h", Process: "7"}}, 1800},
 	} {
 		if got := h.advance(int64(100*(i+1)), reading.open); got != reading.want {
 			t.Errorf("%s: the horizon is %d, want %d", reading.what, got, reading.want)

@@ -12,9 +12,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
-// Each query of this file returns rows of a kind, an ID and a Unix time. The kinds "open" and
-// "successor" are a source.Transaction. The kind "hidden" says that the source has writers which no
-// view shows. To list too much only makes a poll read more rows, so the queries exclude little.
+// Each query of this file returns rows of a kind, an ID, a Unix time and a process. The kinds
+// "open" and "successor" are a source.Transaction. The kind "hidden" says that the source has
+// writers which no view shows. To list too much only makes a poll read more rows, so the queries
+// exclude little.
 
 // Transactions implements source.Source.
 func (s *server) Transactions(ctx context.Context) (t source.Transactions, err error) {
@@ -34,7 +35,7 @@ func (s *server) Transactions(ctx context.Context) (t source.Transactions, err e
 			continue
 		}
 		began, _ := strconv.ParseInt(row[2], 10, 64) // NULL becomes 0, which means unknown.
-		t.Open = append(t.Open, source.Transaction{ID: row[1], Began: began, Successor: row[0] == "successor"})
+		t.Open = append(t.Open, source.Transaction{ID: row[1], Process: row[3], Began: began, Successor: row[0] == "successor"})
 	}
 	return t, err
 }
@@ -48,17 +49,18 @@ func (s *server) Transactions(ctx context.Context) (t source.Transactions, err e
 //     does backend_type, because background workers such as those of pg_cron write too. Only
 //     processes without a user, such as autovacuum, change no rows.
 //   - A transaction that has not written yet counts however old it is, because now() is its start.
+//   - All transactions of one message have its arrival as their now() and their xact_start.
 //   - A prepared transaction has left its session, and pg_prepared_xacts does not have its start.
 //     That view is read second, so that a transaction which is being prepared is in either part.
 //   - The rows of a standby, a subscriber or a foreign table are written on another server.
 const postgresWriters = `
-SELECT 'open', virtualtransaction, floor(extract(epoch FROM xact_start))::bigint
+SELECT 'open', virtualtransaction, floor(extract(epoch FROM xact_start))::bigint, pid
 FROM pg_locks JOIN pg_stat_activity USING (pid)
 WHERE virtualxid = virtualtransaction AND datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
 UNION ALL
-SELECT 'successor', transaction::text, floor(extract(epoch FROM prepared))::bigint FROM pg_prepared_xacts WHERE database = current_database()
+SELECT 'successor', transaction::text, floor(extract(epoch FROM prepared))::bigint, NULL FROM pg_prepared_xacts WHERE database = current_database()
 UNION ALL
-SELECT 'hidden', NULL, NULL WHERE pg_is_in_recovery() OR EXISTS (SELECT FROM pg_foreign_table)
+SELECT 'hidden', NULL, NULL, NULL WHERE pg_is_in_recovery() OR EXISTS (SELECT FROM pg_foreign_table)
   OR EXISTS (SELECT FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = current_database())`
 
 // mysqlStatements lists the running statements of MySQL or MariaDB, in all databases.
@@ -70,7 +72,7 @@ SELECT 'hidden', NULL, NULL WHERE pg_is_in_recovery() OR EXISTS (SELECT FROM pg_
 //   - The threads of "system user" apply what was written on another server, as on a replica or on
 //     a member of a Galera cluster or a replication group. Only its daemons write nothing.
 const mysqlStatements = `
-SELECT DISTINCT if(user = 'system user', 'hidden', 'open'), '', unix_timestamp() - greatest(time, 0) - 1 FROM information_schema.processlist
+SELECT DISTINCT if(user = 'system user', 'hidden', 'open'), '', unix_timestamp() - greatest(time, 0) - 1, '' FROM information_schema.processlist
 WHERE id <> connection_id() AND command NOT IN ('Sleep', 'Daemon') AND (info IS NOT NULL OR user = 'system user')`
 
 // innoDBTransactions lists the transactions that may write, in all databases, including prepared XA
@@ -82,7 +84,7 @@ WHERE id <> connection_id() AND command NOT IN ('Sleep', 'Daemon') AND (info IS 
 //   - A client without autocommit may keep a transaction open for days after a mere read. Its later
 //     statements have their own times. It counts for an hour, in case it supplies earlier times.
 const innoDBTransactions = `
-SELECT DISTINCT 'successor', began AS id, began FROM (
+SELECT DISTINCT 'successor', began AS id, began, '' FROM (
   SELECT floor(unix_timestamp(convert_tz(trx_started, 'SYSTEM', '+00:00'))) AS began, trx_rows_modified FROM information_schema.innodb_trx
   WHERE trx_is_read_only = 0) AS writers
 WHERE trx_rows_modified > 0 OR began > unix_timestamp() - 3600`
