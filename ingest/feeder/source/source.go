@@ -141,8 +141,9 @@ type Replica struct {
 	Links          []Link
 
 	Unknown bool   // the user may see none of the above
-	Unseen  string // says what the user may not see; "" = the user sees all
-	Grant   string // the statements that show it; "" = none are known
+	Unseen  string // says why the lag cannot be measured; "" = it can
+	Remedy  string // says what ends that, if no grant does
+	Grant   string // the statements that show more of the lag; "" = none are known
 }
 
 // Link is the connection of a replica to one of its primaries. A duration of 0 is unknown.

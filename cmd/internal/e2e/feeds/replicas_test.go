@@ -15,10 +15,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+func isMariaDB(db *dbtest.Database) bool {
+	return strings.Contains(db.Exec("SELECT version()")[0][0], "MariaDB")
+}
+
+// pollReplica returns the arguments with which a healthy replica of a database counts as current.
+func pollReplica(db *dbtest.Database) []string {
+	if isMariaDB(db) {
+		return words(pollReports + " -trust-replica")
+	}
+	return words(pollReports)
+}
+
 // follow makes a server of MySQL or MariaDB the replica of a port. options has MySQL's terms.
 func follow(replica *dbtest.Database, port, options string) {
 	change := "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %s, SOURCE_USER = 'admin', SOURCE_PASSWORD = '%s'" + options
-	if strings.Contains(replica.Exec("SELECT version()")[0][0], "MariaDB") {
+	if isMariaDB(replica) {
 		change = strings.NewReplacer("REPLICATION SOURCE", "MASTER", "SOURCE", "MASTER").Replace(change)
 	} else {
 		change += ", GET_SOURCE_PUBLIC_KEY = 1"
@@ -53,8 +65,8 @@ func checkLostPrimary(w *world, link *relay.Link, isConnected func() bool) {
 	grant := printedGrant(w.T, w.run(0, dryRun, "replica"))
 	w.run(0, words("feed init "+w.url), grant)
 	w.db.Exec(grant)
-	w.cluster.Within("the grant ends the warning", func() bool { return !strings.Contains(w.run(0, dryRun), "cannot see") })
-	f := w.start(words(pollReports)...)
+	w.cluster.Within("the grant ends the warning", func() bool { return !strings.Contains(w.run(0, dryRun), "GRANT") })
+	f := w.start(pollReplica(w.db)...)
 	w.change("UPDATE reports SET v = 5")
 	w.shows("fin", protocol.FeedOK)
 
@@ -66,7 +78,7 @@ func checkLostPrimary(w *world, link *relay.Link, isConnected func() bool) {
 		w.Error("only the replica's timeout has shown the silence")
 	}
 	f.stop()
-	f = w.start(words(pollReports)...)
+	f = w.start(pollReplica(w.db)...)
 	f.polls("fin")
 	w.isLateSince(changed)
 	link.Set(relay.Up)
@@ -136,7 +148,7 @@ func TestMariaDBReplicaWithoutItsGrantIsDelayed(t *testing.T) {
 	w.db.Exec("STOP REPLICA")
 	grant := "REPLICA MONITOR"
 	// Without a privilege, only MariaDB shows that a writable server has a primary.
-	if !strings.Contains(w.db.Exec("SELECT version()")[0][0], "MariaDB") {
+	if !isMariaDB(w.db) {
 		w.db.Exec("SET GLOBAL read_only = 1")
 		grant = "REPLICATION CLIENT"
 	}
@@ -172,4 +184,84 @@ func TestAStoppedSubscriberLags(t *testing.T) {
 			w.prints("screen -table fin -columns v -o csv", "a,a,6")
 		})
 	}
+}
+
+func TestASubscriberThatKeepsFailingLags(t *testing.T) {
+	long(t).Parallel()
+	publisher := dbtest.StartPostgres(t).PostgresDatabase(t)
+	w := newWorld(t, dbtest.StartPostgres(t).PostgresDatabase(t), oneNode)
+	const tables = twoTables + "; CREATE TABLE history (id int PRIMARY KEY)"
+	publisher.Exec(tables + "; CREATE PUBLICATION upstream FOR TABLE reports, history")
+	w.db.Exec(tables + `; DELETE FROM reports; INSERT INTO history VALUES (20);
+		CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.1); RETURN NEW; END';
+		CREATE TRIGGER slow BEFORE INSERT ON history FOR EACH ROW EXECUTE FUNCTION slow(); ALTER TABLE history ENABLE REPLICA TRIGGER slow`)
+	w.db.Exec("ALTER SYSTEM SET wal_retrieve_retry_interval = '200ms'")
+	w.db.Exec("SELECT pg_reload_conf()")
+	w.db.Exec("CREATE SUBSCRIPTION upstream CONNECTION '" + publisher.URL + "' PUBLICATION upstream")
+	w.holds("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel")
+	f := w.both("poll = 100ms")
+	w.shows("fin", protocol.FeedOK)
+
+	publisher.Exec("INSERT INTO history SELECT generate_series(1, 20)")
+	publisher.Exec("UPDATE reports SET v = 6")
+	w.holds("SELECT apply_error_count >= 2 FROM pg_stat_subscription_stats")
+	w.shows("fin", protocol.FeedLagging, "does not follow its primary")
+	recoveries := strings.Count(f.log(), "has caught up")
+	w.holds("SELECT apply_error_count >= 4 FROM pg_stat_subscription_stats")
+	if strings.Count(f.log(), "has caught up") > recoveries {
+		t.Errorf("a worker that repeats the transaction has passed for healthy:\n%s", f.log())
+	}
+	w.db.Exec("DELETE FROM history")
+	w.shows("fin", protocol.FeedOK)
+	w.eventually(w.difference)
+
+	w.db.Exec("ALTER SYSTEM SET wal_receiver_timeout = 0")
+	w.db.Exec("SELECT pg_reload_conf()")
+	w.shows("fin", protocol.FeedLagging, "wal_receiver_timeout", "trust-replica")
+}
+
+func TestMariaDBReplicaOnASlowLinkIsDelayed(t *testing.T) {
+	long(t).Parallel()
+	primary, replica := dbtest.StartMariaDB(t), dbtest.StartMariaDB(t)
+	primary.Kill()
+	primary.Start(t, "--log-bin=log", "--server-id=7")
+	origin := primary.MariaDBDatabase(t)
+	w := newWorld(t, replica.MariaDBDatabase(t), oneNode)
+	w.db.Exec(unmarkedTable)
+	link, port := linkTo(t, primary)
+	follow(w.db, port, "")
+	f := w.start(words(pollReports)...)
+	if isMariaDB(w.db) {
+		f.says("does not show the delay of its link")
+		w.shows("fin", protocol.FeedLagging, "-trust-replica")
+		return
+	}
+	origin.Exec("CREATE TABLE marker (n int)")
+	isBehind := func() bool {
+		return strings.LastIndex(f.log(), "is behind its primary") > strings.LastIndex(f.log(), "has caught up")
+	}
+	f.says("polling")
+	arrivesInTime := func() bool {
+		origin.Exec("INSERT INTO marker VALUES (0)")
+		return !isBehind()
+	}
+	w.cluster.Within("the replica has caught up", arrivesInTime)
+	link.Set(relay.Frozen)
+	origin.Exec("INSERT INTO marker VALUES (1)")
+	time.Sleep(4 * time.Second) // This is the delay of the link.
+	link.Set(relay.Up)
+	w.cluster.Within("the late transaction counts as lag", isBehind)
+	w.cluster.Within("a timely transaction ends the lag", arrivesInTime)
+}
+
+// A secondary of a replication group looks like this server.
+func TestMariaDBReadOnlyServerWithoutAChannelIsDelayed(t *testing.T) {
+	long(t).Parallel()
+	w := newWorld(t, dbtest.StartMariaDB(t).MariaDBDatabase(t), oneNode)
+	w.db.Exec(unmarkedTable)
+	w.db.Exec("SET GLOBAL read_only = ON")
+	w.start(words(pollReports)...).says("shows no channel")
+	w.shows("fin", protocol.FeedLagging, "-trust-replica")
+	w.db.Exec("SET GLOBAL read_only = OFF")
+	w.shows("fin", protocol.FeedOK)
 }

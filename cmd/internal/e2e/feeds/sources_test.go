@@ -43,6 +43,10 @@ func TestAStalledStandbyLags(t *testing.T) {
 	if n := strings.Count(f.log(), "pg_read_all_stats"); n != 1 {
 		t.Errorf("%d warnings of the privilege", n)
 	}
+
+	standby.Exec("ALTER SYSTEM SET wal_receiver_timeout = 0")
+	standby.Exec("SELECT pg_reload_conf()")
+	w.shows("fin", protocol.FeedLagging, "wal_receiver_timeout", "-trust-replica")
 }
 
 func TestMariaDBStoppedReplicaLags(t *testing.T) {
@@ -52,8 +56,8 @@ func TestMariaDBStoppedReplicaLags(t *testing.T) {
 	primary.Start(t, "--log-bin=log", "--server-id=7")
 	w := newWorld(t, replica.MariaDBDatabase(t), oneNode)
 	w.db.Exec(unmarkedTable)
-	follow(w.db, primary.Port, "")
-	f := w.start(words(pollReports)...)
+	follow(w.db, primary.Port, ", SOURCE_HEARTBEAT_PERIOD = 2")
+	f := w.start(pollReplica(w.db)...)
 	w.shows("fin", protocol.FeedOK)
 
 	w.db.Exec("STOP REPLICA IO_THREAD")

@@ -18,7 +18,7 @@ import (
 // A feed of a replica proves only that the table equals the replica. The age of the replica's last
 // transaction is no measure of its lag, since the primary may be idle. So the lag is the time for
 // which the replica has been seen to lack a position of the log, or the time since its last contact
-// with a primary that it has lost. A replica that the user cannot measure is always late.
+// with a primary that it has lost. A replica that cannot be measured is always late.
 
 const (
 	maxAwaited = 1024
@@ -100,7 +100,12 @@ func whyUnproven(f *pipeline.Feed, state *source.Replica) string {
 		trust = f.Policy.Option("trust-replica", "true")
 	}
 	reason := state.Unseen + ", so the table is delayed; accept that risk with " + trust
-	if state.Grant != "" {
+	switch {
+	case state.Remedy != "" && state.Grant != "":
+		reason += ", or " + state.Remedy + "; to see at least when it stops, on the primary, run: " + state.Grant
+	case state.Remedy != "":
+		reason += ", or " + state.Remedy
+	case state.Grant != "":
 		reason += ", or on the primary, run: " + state.Grant
 	}
 	return reason

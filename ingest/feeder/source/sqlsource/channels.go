@@ -18,10 +18,19 @@ import (
 // earlier versions.
 var channelStatements = []string{"SHOW ALL SLAVES STATUS", "SHOW REPLICA STATUS", "SHOW SLAVE STATUS"}
 
+const readOnlyQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only') AND Value <> 'OFF'"
+
+// leftGroupQuery returns a row if a server of MySQL has left its replication group.
+const leftGroupQuery = `
+SELECT 1 FROM performance_schema.replication_connection_status WHERE channel_name = 'group_replication_applier' AND service_state <> 'ON'`
+
+// feedFromPrimary is the remedy for a replica that no privilege lets a feed measure.
+const feedFromPrimary = "feed from the primary"
+
 // replicaSigns return a row if a server seems to be a replica. They need no privilege. MariaDB
 // has a period of heartbeats once it has a primary, even while its replication is stopped.
 var replicaSigns = []string{
-	"SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only') AND Value <> 'OFF'",
+	readOnlyQuery,
 	"SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_running', 'Slaves_running', 'Slave_heartbeat_period') " +
 		"AND Value NOT IN ('', 'OFF', '0', '0.000')",
 }
@@ -29,10 +38,17 @@ var replicaSigns = []string{
 const timeoutQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('replica_net_timeout', 'slave_net_timeout')"
 
 // heartbeatQuery returns what MySQL omits from its list of channels: the count and the interval of
-// heartbeats, and the age of the last heartbeat or transaction. A time that is not set is zero.
+// heartbeats, the age of the last heartbeat or transaction, and the delay of the link. A time that
+// is not set is zero.
+//
+// The delay is the age of the transaction that is arriving, or else the time that the last one took
+// from its commit to the replica. A primary sends a heartbeat only when it has sent all of its log.
 const heartbeatQuery = `
 SELECT channel_name, count_received_heartbeats, heartbeat_interval, unix_timestamp(now(6)) - nullif(greatest(
-  coalesce(unix_timestamp(last_heartbeat_timestamp), 0), coalesce(unix_timestamp(last_queued_transaction_end_queue_timestamp), 0)), 0)
+  coalesce(unix_timestamp(last_heartbeat_timestamp), 0), coalesce(unix_timestamp(last_queued_transaction_end_queue_timestamp), 0)), 0),
+  coalesce(unix_timestamp(now(6)) - nullif(unix_timestamp(queueing_transaction_immediate_commit_timestamp), 0),
+    CASE WHEN coalesce(unix_timestamp(last_heartbeat_timestamp), 0) < unix_timestamp(last_queued_transaction_end_queue_timestamp)
+      THEN unix_timestamp(last_queued_transaction_end_queue_timestamp) - unix_timestamp(last_queued_transaction_immediate_commit_timestamp) END)
 FROM performance_schema.replication_connection_status JOIN performance_schema.replication_connection_configuration USING (channel_name)`
 
 var heartbeatPrivileges = []string{
@@ -67,6 +83,9 @@ func (c *channelReader) read(ctx context.Context, db *sqldb.Database) (*source.R
 		if r != nil {
 			return r, c.completeLinks(ctx, db, r)
 		}
+		if err == nil {
+			return c.readUnlisted(ctx, db)
+		}
 		if sqldb.StatementFailure(err) == "" {
 			return nil, err
 		}
@@ -79,25 +98,63 @@ func (c *channelReader) read(ctx context.Context, db *sqldb.Database) (*source.R
 	return guess, err
 }
 
+// readUnlisted describes a server that lists no channel. It may get its rows in another way, as a
+// member of a replication group or a reader of shared storage does. A primary gives nil.
+func (c *channelReader) readUnlisted(ctx context.Context, db *sqldb.Database) (*source.Replica, error) {
+	if err := c.identify(ctx, db); err != nil {
+		return nil, err
+	}
+	if !c.user.isMariaDB {
+		left, err := findsRow(ctx, db, leftGroupQuery)
+		if err != nil {
+			return nil, err
+		}
+		if left {
+			return &source.Replica{Stopped: true, Unseen: "the source has left its replication group", Remedy: feedFromPrimary}, nil
+		}
+	}
+	if readOnly, err := findsRow(ctx, db, readOnlyQuery); !readOnly {
+		return nil, err
+	}
+	return &source.Replica{Unknown: true, Unseen: "the source is read-only, and shows no channel of replication whose lag could be measured",
+		Remedy: feedFromPrimary}, nil
+}
+
+// findsRow reports whether a statement returns a row. One that the server rejects returns none.
+func findsRow(ctx context.Context, db *sqldb.Database, sql string) (bool, error) {
+	rows, err := db.Texts(ctx, sql)
+	if sqldb.StatementFailure(err) != "" {
+		return false, nil
+	}
+	return err == nil && len(rows) > 0, err
+}
+
+// distrustMariaDB marks a replica of MariaDB. Its own lag compares its two threads, and is 0 while
+// the primary's changes wait for a slow link.
+func distrustMariaDB(r *source.Replica) {
+	r.Unseen, r.Remedy = "the source is a replica of MariaDB, which does not show the delay of its link to the primary", feedFromPrimary
+}
+
 // guessReplica describes a server whose channels the user may not list.
 func (c *channelReader) guessReplica(ctx context.Context, db *sqldb.Database) (*source.Replica, error) {
 	for _, sql := range replicaSigns {
-		rows, err := db.Texts(ctx, sql)
-		if err != nil && sqldb.StatementFailure(err) == "" {
+		found, err := findsRow(ctx, db, sql)
+		if err != nil {
 			return nil, err
 		}
-		if len(rows) == 0 {
+		if !found {
 			continue
 		}
 		if err := c.identify(ctx, db); err != nil {
 			return nil, err
 		}
-		privileges := append([]string{"REPLICATION CLIENT ON *.*"}, heartbeatPrivileges...)
+		r := &source.Replica{Unknown: true, Unseen: "the source seems to be a replica, whose lag this user cannot see",
+			Grant: c.user.grant(append([]string{"REPLICATION CLIENT ON *.*"}, heartbeatPrivileges...)...)}
 		if c.user.isMariaDB {
-			privileges = []string{"REPLICA MONITOR ON *.*"}
+			r.Grant = c.user.grant("REPLICA MONITOR ON *.*")
+			distrustMariaDB(r)
 		}
-		return &source.Replica{Unknown: true, Unseen: "the source seems to be a replica, whose lag this user cannot see",
-			Grant: c.user.grant(privileges...)}, nil
+		return r, nil
 	}
 	return nil, nil
 }
@@ -122,6 +179,7 @@ func (c *channelReader) completeLinks(ctx context.Context, db *sqldb.Database, r
 		r.Links[i].Timeout = parseSeconds(timeouts[0][1])
 	}
 	if c.user.isMariaDB {
+		distrustMariaDB(r)
 		return nil
 	}
 	rows, err := db.Texts(ctx, heartbeatQuery)
@@ -139,6 +197,7 @@ func (c *channelReader) completeLinks(ctx context.Context, db *sqldb.Database, r
 			link := &r.Links[at]
 			link.Progress += " " + row[1]
 			link.Heartbeat, link.Silence = parseSeconds(row[2]), parseSeconds(row[3])
+			r.Lag = max(r.Lag, parseSeconds(row[4]).Truncate(time.Second))
 		}
 	}
 	return err

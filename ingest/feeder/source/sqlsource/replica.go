@@ -14,7 +14,7 @@ func (s *server) Replica(ctx context.Context, of ...source.Relation) (*source.Re
 	if !s.db.IsPostgres() {
 		return s.channels.read(ctx, s.db)
 	}
-	r, err := readPostgres(ctx, s.db, of)
+	r, err := s.readPostgres(ctx, of)
 	if failure := sqldb.StatementFailure(err); failure != "" {
 		return &source.Replica{Unknown: true, Unseen: "the source may be a replica, whose lag the feed cannot see (" + failure + ")"}, nil
 	}
@@ -23,15 +23,15 @@ func (s *server) Replica(ctx context.Context, of ...source.Relation) (*source.Re
 
 // readPostgres first asks for the role of the server, because not every service has the functions
 // of replicas on its primary.
-func readPostgres(ctx context.Context, db *sqldb.Database, of []source.Relation) (*source.Replica, error) {
-	rows, err := db.Texts(ctx, "SELECT pg_is_in_recovery()::int, (EXISTS (SELECT FROM pg_subscription_rel))::int")
+func (s *server) readPostgres(ctx context.Context, of []source.Relation) (*source.Replica, error) {
+	rows, err := s.db.Texts(ctx, "SELECT pg_is_in_recovery()::int, (EXISTS (SELECT FROM pg_subscription_rel))::int")
 	switch {
 	case err != nil:
 		return nil, err
 	case rows[0][0] == "1":
-		return readStandby(ctx, db)
+		return readStandby(ctx, s.db)
 	case rows[0][1] == "1":
-		return readSubscriptions(ctx, db, of)
+		return s.subscriptions.read(ctx, s.db, of)
 	}
 	return nil, nil
 }
@@ -64,7 +64,17 @@ func readStandby(ctx context.Context, db *sqldb.Database) (*source.Replica, erro
 	if r.Grant != "" {
 		r.Unseen = "the source is a replica, and this user cannot see all of its lag"
 	}
+	requireTimeout(r)
 	return r, nil
+}
+
+// requireTimeout marks a replica of PostgreSQL whose receivers never ask a silent primary for a
+// reply. A lost primary then looks like an idle one.
+func requireTimeout(r *source.Replica) {
+	if r.Links[0].Timeout == 0 {
+		r.Unseen = "the source is a replica with wal_receiver_timeout = 0, which cannot tell a lost primary from an idle one"
+		r.Remedy = "set wal_receiver_timeout to 60s at the source"
+	}
 }
 
 // receiverLink returns the link of a process of PostgreSQL that receives a log. Its timeout and its

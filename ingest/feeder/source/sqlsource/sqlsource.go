@@ -14,7 +14,8 @@ import (
 type server struct {
 	db *sqldb.Database
 	dialect
-	channels channelReader
+	channels      channelReader
+	subscriptions subscriptionReader
 }
 
 // New returns the source of a database. It opens no connection.
