@@ -1,6 +1,11 @@
 package dataset
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // BadField returns the field that the last Convert could not read, or -1 if no single field has
 // caused its error.
@@ -18,23 +23,16 @@ type Place struct {
 // type. It reads only the fields of Identity.
 func (c *Converter) Misplaced(row *Row) (place Place, misplaced bool) {
 	var rec Record
-	only := func(kinds ...kind) [][]byte {
-		fields := make([][]byte, len(row.Fields))
-		for _, i := range c.fieldsOf(kinds...) {
-			fields[i] = row.Fields[i]
-		}
-		return fields
-	}
 	c.cellTypes = row.Types
-	identity := only(kindSubject, kindReportDate, kindDeclareDate, kindDeclareTime, kindKnownBy, kindReportType)
+	identity := c.only(row, kindSubject, kindReportDate, kindDeclareDate, kindDeclareTime, kindKnownBy, kindReportType)
 	if c.Assemble(row.Line, identity, &rec) == nil && (!rec.NoReport || rec.Empty) {
 		return place, false
 	}
-	if c.Assemble(row.Line, only(kindSubject, kindReportDate), &rec) == nil && (!rec.NoReport || rec.Empty) {
+	if c.Assemble(row.Line, c.only(row, kindSubject, kindReportDate), &rec) == nil && (!rec.NoReport || rec.Empty) {
 		return Place{rec.Report.Subject, protocol.At(rec.Report.ReportDate)}, true
 	}
 	c.begin()
-	if c.fill(row.Line, only(kindSubject)) != nil {
+	if c.fill(row.Line, c.only(row, kindSubject)) != nil {
 		return place, false
 	}
 	place.Subject = c.report.Subject
@@ -42,4 +40,38 @@ func (c *Converter) Misplaced(row *Row) (place Place, misplaced bool) {
 		place.Subject = c.constantKey
 	}
 	return place, place.Subject != ""
+}
+
+// IndicatorsOf returns the IDs or codes of the indicators for which some fields of a row have a
+// value, valid or not. It invalidates the last record.
+func (c *Converter) IndicatorsOf(row *Row, fields ...int) (names []string) {
+	isGiven := func(field int) bool { return slices.Contains(fields, field) && len(row.Fields[field]) > 0 }
+	for i, actions := range c.actions {
+		if i < c.width && !isGiven(i) || i >= c.width && !slices.ContainsFunc(c.joined[i-c.width].fields, isGiven) {
+			continue
+		}
+		for _, act := range actions {
+			switch act.kind {
+			case kindValue:
+				names = append(names, c.Columns()[act.slot])
+			case kindCell:
+				c.cellTypes = row.Types
+				c.begin()
+				if c.fill(row.Line, c.only(row, kindIndicator)) == nil && c.indicator != "" {
+					id, _ := c.long.idOf(strings.Clone(c.indicator))
+					names = append(names, id)
+				}
+			}
+		}
+	}
+	return names
+}
+
+// only returns the fields of a row, of which all but those of some kinds are empty.
+func (c *Converter) only(row *Row, kinds ...kind) [][]byte {
+	fields := make([][]byte, len(row.Fields))
+	for _, i := range c.fieldsOf(kinds...) {
+		fields[i] = row.Fields[i]
+	}
+	return fields
 }

@@ -3,10 +3,12 @@ package feeder
 import (
 	"fmt"
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -70,6 +72,53 @@ func TestARowWithoutADateWithholdsNoEvent(t *testing.T) {
 		s.put(s.feed, rowKey{id: "1"}, "4")
 		s.lacksOnly()
 	})
+}
+
+// isDelayedByBadRows checks the notice of the table, and that a restart neither ends nor renews it.
+func (s *script) isDelayedByBadRows() {
+	s.t.Helper()
+	s.wait(40 * time.Second)
+	since := feedstate.FindingsOf(s.record()).SkipsSince
+	for range 2 {
+		if !strings.Contains(s.delay(), "skips invalid rows") || feedstate.FindingsOf(s.record()).SkipsSince != since {
+			s.t.Fatalf("the notice is %q, want one of bad rows since %d: %+v", s.delay(), since, s.record())
+		}
+		s.restart()
+		s.wait(40 * time.Second)
+	}
+}
+
+func TestALostSplitRatioDelaysItsTable(t *testing.T) {
+	for name, seed := range methods {
+		runScript(t, name, seed, skipsAnyRows, func(s *script) {
+			takesSplitsFrom := func(indicator string) {
+				tables := []protocol.Table{{Name: "filings", Splits: s.feed + "." + indicator, Indicators: []protocol.Indicator{{ID: "eps"}}}}
+				must(s.t, s.cluster.commit(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}}))
+			}
+			tables := []protocol.Table{{Name: s.feed, Indicators: []protocol.Indicator{{ID: "split"}}}}
+			must(s.t, s.cluster.commit(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}}))
+			takesSplitsFrom("split")
+			key, undated := rowKey{"1", "1999-12-20"}, rowKey{id: "2"}
+			s.put(s.feed, key, badValue)
+			s.commit()
+			s.is(protocol.FeedDegraded) // The value is no ratio yet, so there is no notice.
+
+			takesSplitsFrom("value")
+			s.isDelayedByBadRows()
+			s.put(s.feed, key, "2")
+			s.put(s.feed, undated, "")
+			s.commit()
+			s.is(protocol.FeedDegraded) // The skipped row has no ratio.
+
+			s.put(s.feed, undated, "2")
+			s.commit()
+			s.isDelayedByBadRows()
+			delete(s.rows[s.feed], undated)
+			s.commit()
+			s.wait(compareInterval)
+			s.is(protocol.FeedOK)
+		})
+	}
 }
 
 func TestNoOlderPricePassesForABadQuote(t *testing.T) {

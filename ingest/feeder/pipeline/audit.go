@@ -58,7 +58,7 @@ func (a *Audit) Accept(ctx context.Context, next record.Cursor) error {
 	f := a.batch.feed
 	for _, row := range slices.AppendSeq(slices.Collect(maps.Keys(a.bad.reasons)), maps.Keys(f.bad.reasons)) {
 		if a.touched.has(touch{row: row}) { // the stream knows better
-			a.bad.set(row, f.bad.reasons[row])
+			a.bad.set(row, f.bad.reasons[row], f.bad.lost[row]...)
 		}
 	}
 	if a.bad.full == nil {

@@ -52,6 +52,9 @@ func (r *Rejects) skip(row uint64, bad error) error {
 const (
 	maxBadRows    = 10_000
 	MaxListedRows = 5
+	// rareLosses is the number of bad rows that count for each indicator even beyond maxBadRows, so
+	// that many bad prices do not hide a bad split ratio.
+	rareLosses = 100
 )
 
 // badRows are the rows of the source that are skipped, or that lose their bad cells.
@@ -61,29 +64,46 @@ type badRows struct {
 	doubts  doubts            // A subject may stay here after its rows were corrected, until its next change.
 	unknown int               // how many an earlier feeder had, until a comparison finds them
 	list    string            // of the first ones; "" = not computed
+
+	lost   map[uint64][]string // the indicators whose values each row of reasons loses
+	losers map[string]int      // how often each indicator occurs in lost
 }
 
 func (b *badRows) count() int { return max(len(b.reasons), b.unknown) }
 
-func (b *badRows) add(row uint64, bad *dataset.RowError) {
+// loses reports whether a bad row loses a value of an indicator.
+func (b *badRows) loses(indicator string) bool { return b.losers[indicator] > 0 }
+
+// add notes a bad row, and the indicators whose values it loses. Several rows may share a hash.
+func (b *badRows) add(row uint64, bad *dataset.RowError, lost ...string) {
 	if !bad.Skip {
-		b.set(row, strings.TrimPrefix(bad.Error(), fmt.Sprintf("%s:%d: ", bad.File, bad.Line)))
+		lost = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.lost[row], lost))))
+		b.set(row, strings.TrimPrefix(bad.Error(), fmt.Sprintf("%s:%d: ", bad.File, bad.Line)), lost...)
 	}
 }
 
-// set stores why a row is bad; "" = it is not.
-func (b *badRows) set(row uint64, reason string) {
-	switch {
-	case b.reasons[row] == reason:
+// set stores why a row is bad, and the indicators whose values it loses; "" = it is not bad.
+func (b *badRows) set(row uint64, reason string, lost ...string) {
+	if b.reasons[row] == reason && slices.Equal(b.lost[row], lost) {
 		return
-	case reason == "":
-		delete(b.reasons, row)
-	case b.reasons == nil:
-		b.reasons = map[uint64]string{row: reason}
-	case len(b.reasons) < maxBadRows:
-		b.reasons[row] = reason
 	}
+	if b.reasons == nil {
+		b.reasons, b.lost, b.losers = map[uint64]string{}, map[uint64][]string{}, map[string]int{}
+	}
+	for _, indicator := range b.lost[row] {
+		b.losers[indicator]--
+	}
+	delete(b.reasons, row)
+	delete(b.lost, row)
 	b.list = ""
+	isRare := func(indicator string) bool { return b.losers[indicator] < rareLosses }
+	if reason == "" || len(b.reasons) >= maxBadRows && !slices.ContainsFunc(lost, isRare) {
+		return
+	}
+	b.reasons[row], b.lost[row] = reason, lost
+	for _, indicator := range lost {
+		b.losers[indicator]++
+	}
 }
 
 // summary names the first bad rows; "" if there are none.
@@ -102,7 +122,7 @@ func (f *Feed) MustFindBadRows() bool { return f.bad.unknown > 0 || f.mustFindRe
 func (r *Rejects) noteExcess(bad *badRows, e importer.Excess) uint64 {
 	r.Log(e)
 	row := r.hash.report((&Change{report: e.Report}).identity())
-	bad.set(row, e.Error())
+	bad.set(row, e.Error(), beyondLimit)
 	if bad.full == nil {
 		bad.full = map[string]bool{}
 	}

@@ -169,7 +169,7 @@ func (b *Batch) reject(row *dataset.Row, bad *dataset.RowError) error {
 	}
 	b.feed.Rejects.Log(bad)
 	hash := b.feed.Hash.fields(row, b.plan.Key)
-	b.feed.bad.add(hash, bad)
+	b.feed.bad.add(hash, bad, b.plan.lost...)
 	b.touched.add(touch{row: hash})
 	return b.feed.Rejects.skip(b.feed.Hash.Row(row), bad)
 }

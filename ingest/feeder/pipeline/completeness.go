@@ -79,7 +79,9 @@ func (c *completeness) review(ctx context.Context, s *Session) error {
 		}
 		s.noteRows(&next, filled)
 	}
-	if next.Keep == s.Cursor.Keep && next.Filled == s.Cursor.Filled {
+	f.ratios = splitRatios(catalog, s.Table())
+	next.SkipsSince = f.uncontainedSince(next.SkipsSince)
+	if next.Keep == s.Cursor.Keep && next.Filled == s.Cursor.Filled && next.SkipsSince == s.Cursor.SkipsSince {
 		return nil
 	}
 	return s.Advance(ctx, &protocol.FeedWrite{}, next)

@@ -1,10 +1,13 @@
 package pipeline
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -17,10 +20,47 @@ import (
 //     that an older report does not take its place.
 //   - A row without a valid identity is skipped. If it may be its subject's current report, the
 //     values of that subject's newest report are withheld.
+//
+// Two faults make results wrong instead of missing, so they delay the table: a lost split ratio
+// leaves figures unadjusted, and an older report passes for a row beyond its subject's limit.
+
+// beyondLimit stands for the indicators that a row beyond its subject's limit loses. No indicator
+// has this name.
+const beyondLimit = ""
+
+// uncontainedSince returns Findings.SkipsSince, given its stored value. That value stays until a
+// comparison has found the bad rows of an earlier feeder.
+func (f *Feed) uncontainedSince(stored int64) int64 {
+	switch {
+	case f.bad.loses(beyondLimit) || slices.ContainsFunc(f.ratios, f.bad.loses):
+		return cmp.Or(stored, time.Now().Unix())
+	case f.bad.unknown > 0:
+		return stored
+	}
+	return 0
+}
+
+// splitRatios returns the IDs and codes of a table's indicators that any table has as its splits.
+func splitRatios(catalog *protocol.Catalog, table string) (names []string) {
+	at := slices.IndexFunc(catalog.Tables, func(t *protocol.Table) bool { return t.Name == table })
+	for _, t := range catalog.Tables {
+		id, isOwn := strings.CutPrefix(t.Splits, table+".")
+		if !isOwn || at < 0 {
+			continue
+		}
+		names = append(names, id)
+		for _, in := range catalog.Tables[at].Indicators {
+			if in.ID == id && in.Code != "" {
+				names = append(names, in.Code)
+			}
+		}
+	}
+	return names
+}
 
 // convert turns a row into a record. usable says that rec has the row, which then lacks its bad
 // cells. bad names the first fault, and the row by its identity: a row number means nothing in a
-// database.
+// database. For a bad row, convert also sets p.lost.
 func (p *Plan) convert(row *dataset.Row, rec *dataset.Record) (bad *dataset.RowError, usable bool) {
 	err := p.convertWhole(row, rec)
 	if err == nil {
@@ -31,12 +71,15 @@ func (p *Plan) convert(row *dataset.Row, rec *dataset.Record) (bad *dataset.RowE
 		return bad, false
 	}
 	bad.Reason = fmt.Errorf("%w; the row has %s", bad.Reason, p.describe(row, p.Key))
+	p.lost = nil
 	rest := dataset.Row{Line: row.Line, Fields: slices.Clone(row.Fields), Types: row.Types}
 	for ; err != nil; err = p.convertWhole(&rest, rec) {
 		field := p.BadField()
 		if field < 0 || len(rest.Fields[field]) == 0 || slices.Contains(p.Key, field) || slices.Contains(p.subject, field) {
+			p.lost = p.IndicatorsOf(row, p.Mapped...)
 			return bad, false
 		}
+		p.lost = append(p.lost, p.IndicatorsOf(row, field)...)
 		rest.Fields[field] = nil
 	}
 	if rec.Empty {

@@ -89,6 +89,7 @@ type Feed struct {
 
 	leaders []*leader
 	bad     badRows
+	ratios  []string // splitRatios of the table, as of the last claim or review
 	repeats repeats
 	sharing sharing
 	losses  losses

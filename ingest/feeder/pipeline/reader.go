@@ -171,7 +171,7 @@ func (r *Reader) convertNext(rec *dataset.Record) error {
 	default:
 		r.bad.doubts.add(r.feed.doubtOf(r.Plan, &r.Row))
 	}
-	r.bad.add(r.feed.Hash.fields(&r.Row, r.Key), bad)
+	r.bad.add(r.feed.Hash.fields(&r.Row, r.Key), bad, r.lost...)
 	r.scope.noteBadRow()
 	return bad
 }
