@@ -16,12 +16,12 @@ func AppendPerformance(dst []byte, p *protocol.Performance) []byte {
 
 // appendFigures appends a table as a list of objects.
 func appendFigures(dst []byte, f protocol.Figures) []byte {
-	dst, columns := append(dst, '['), f.Values()
+	dst, values := append(dst, '['), newValueObjects(f.Values(), new(nameBuffers))
 	for row := range f.Rows() {
 		if row > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendScreenValues(dst, columns, row)
+		dst = values.appendRow(dst, row)
 	}
 	return append(dst, ']')
 }

@@ -13,17 +13,14 @@ func AppendScreen(dst []byte, r *protocol.ScreenResult, grouped bool) []byte {
 	}
 	dst = AppendInteger(dst, `,"applied_index":`, int64(r.Applied))
 	dst = append(dst, `,"data":[`...)
+	values := newValueObjects(r.Columns, new(nameBuffers))
 	for i := range r.Rows {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendScreenRow(dst, r, i, grouped)
+		dst = append(values.appendRow(BeginScreenRow(dst, &r.Rows[i], grouped), i), '}')
 	}
 	return append(dst, ']')
-}
-
-func appendScreenRow(dst []byte, r *protocol.ScreenResult, i int, grouped bool) []byte {
-	return append(appendScreenValues(BeginScreenRow(dst, &r.Rows[i], grouped), r.Columns, i), '}')
 }
 
 // BeginScreenRow appends a row up to the object of its values.
@@ -84,25 +81,48 @@ func AppendGroups(dst []byte, r *protocol.GroupList) []byte {
 	dst = AppendInteger(dst, `,"groups":`, int64(r.Groups))
 	dst = AppendInteger(dst, `,"applied_index":`, int64(r.Applied))
 	dst = append(dst, `,"data":[`...)
+	values := newValueObjects(r.Columns, new(nameBuffers))
 	for i, name := range r.Names {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
 		dst = AppendField(dst, `{"group":`, name)
-		dst = append(appendScreenValues(append(dst, `,"data":`...), r.Columns, i), '}')
+		dst = append(values.appendRow(append(dst, `,"data":`...), i), '}')
 	}
 	return append(dst, ']')
 }
 
-// appendScreenValues appends a row of columns as an object.
-func appendScreenValues(dst []byte, columns []protocol.ScreenValues, row int) []byte {
-	dst = append(dst, '{')
+// valueObjects prints the rows of some columns as objects. All rows have the same names, so it
+// escapes each name only once.
+type valueObjects struct {
+	columns []protocol.ScreenValues
+	// names[ends[c]:ends[c+1]] is the text before a value of the column c.
+	names []byte
+	ends  []int
+}
+
+// nameBuffers lets the names of an ordinary result stay on the caller's stack.
+type nameBuffers struct {
+	names [256]byte
+	ends  [24]int
+}
+
+func newValueObjects(columns []protocol.ScreenValues, buffers *nameBuffers) valueObjects {
+	names, ends := buffers.names[:0], buffers.ends[:1]
 	for c := range columns {
 		if c > 0 {
-			dst = append(dst, ',')
+			names = append(names, ',')
 		}
-		dst = append(AppendText(dst, columns[c].Name), ':')
-		dst = AppendScreenValue(dst, &columns[c], row)
+		names = append(AppendText(names, columns[c].Name), ':')
+		ends = append(ends, len(names))
+	}
+	return valueObjects{columns, names, ends}
+}
+
+func (v *valueObjects) appendRow(dst []byte, row int) []byte {
+	dst = append(dst, '{')
+	for c := range v.columns {
+		dst = AppendScreenValue(append(dst, v.names[v.ends[c]:v.ends[c+1]]...), &v.columns[c], row)
 	}
 	return append(dst, '}')
 }

@@ -2,8 +2,8 @@ package enduser
 
 import (
 	"bytes"
-	"reflect"
 	"slices"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -12,10 +12,15 @@ import (
 const maxMatches = 20
 
 // Same reports whether two messages are equal. It compares encodings, so a field that a later
-// version adds to a message is denied until it is allowed here. Identical messages need no
-// encoding.
-func Same(a, b protocol.Message) bool {
-	return reflect.DeepEqual(a, b) || bytes.Equal(a.AppendTo(nil), b.AppendTo(nil))
+// version adds to a message is denied until it is allowed here.
+func Same(a, b protocol.Message) bool { return bytes.Equal(a.AppendTo(nil), b.AppendTo(nil)) }
+
+// hasOnly reports whether a request is the screen whose fields were copied from it. Such a copy has
+// the same bits unless the request sets another field, so an ordinary request needs no encoding.
+func hasOnly(q *protocol.Backtest, copied *protocol.Screen) bool {
+	type bits = [unsafe.Sizeof(*q)]byte
+	allowed := protocol.Backtest{Screen: *copied}
+	return *(*bits)(unsafe.Pointer(q)) == *(*bits)(unsafe.Pointer(&allowed)) || Same(q, new(allowed))
 }
 
 // Screen returns the screen to run for a request, or why the user may not send it. The parameters
@@ -29,7 +34,7 @@ func (g *Grant) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
 		return nil, publicError(protocol.CodeForbidden, "saved: an end user may run only saved screens")
 	case !slices.Contains(g.Screens, q.Saved):
 		return nil, publicError(protocol.CodeForbidden, "saved: the token does not name the screen %.80q", q.Saved)
-	case !Same(q, &protocol.Backtest{Screen: allowed}):
+	case !hasOnly(q, &allowed):
 		return nil, publicError(protocol.CodeForbidden, "an end user may set only saved, params, filters, select, sort, offset, limit, cursor, notices and universe.subjects")
 	case q.Offset < protocol.All:
 		return nil, publicError(protocol.CodeBadRequest, "offset: found %d, expected at least 0", q.Offset)

@@ -170,7 +170,7 @@ func hasReport(t *pit.Table, number uint32) (found bool) {
 // unknownKeys finds keys that lead to no subject, or to a subject without reports.
 func unknownKeys(a *Audit) protocol.Notice {
 	k := a.findings.keys
-	if k == nil {
+	if k == nil || k.unknown.count == 0 {
 		return protocol.Notice{}
 	}
 	fault, key, unknown := strings.Cut(k.unknown.example, "\x00")

@@ -75,6 +75,9 @@ func mixedTypes(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 	if t.alternating > 0 {
 		return noSeries(a, d, use, t)
 	}
+	if len(t.types) < 2 {
+		return rivalTypes(a, d, t)
+	}
 	rules := d.Rules()
 	groups, all := typeGroups(a, rules, t.types)
 	if len(groups) < 2 {

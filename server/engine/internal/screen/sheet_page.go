@@ -2,9 +2,11 @@ package screen
 
 import (
 	"math"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -82,7 +84,11 @@ func (s *Session) readSheet(found *sheet, q *sheetQuery, r *protocol.ScreenResul
 	list, work := reader.request.list(), 0
 	if len(list) > 0 {
 		reader.listed = reader.listed.cleared(u.Root)
-		reader.listed.addAll(u.Root.FindAll(&u.resolver, list))
+		numbers := u.Root.FindAll(&u.resolver, list)
+		reader.listed.addAll(numbers)
+		// Most subjects of a list are on its page.
+		u.Root.PrefetchSubjects(numbers)
+		prefetchRows(reader.columns, numbers)
 	}
 	testsPerChunk := 1 + filters
 	for i := range reader.request.Filters {
@@ -118,12 +124,35 @@ func (s *Session) readSheet(found *sheet, q *sheetQuery, r *protocol.ScreenResul
 		return err
 	}
 	s.page.fillRows(nil, r)
+	if len(list) == 0 {
+		prefetchRows(reader.columns[:width], s.page.numbers)
+	}
 	r.Columns = buffers.Sized(r.Columns, width)
 	for i, column := range reader.columns[:width] {
 		prepareColumn(&r.Columns[i], resultName(&q.screen, i), column.typ, len(s.page.numbers))
 		column.copyTo(&r.Columns[i], s.page.numbers)
 	}
 	return nil
+}
+
+// prefetchRows lets the cache misses overlap that the values of some subjects cause.
+func prefetchRows(columns []*sheetColumn, numbers []uint32) {
+	const maxRows = 64
+	var buffer [maxRows]*byte
+	for _, column := range columns {
+		cells := buffer[:0]
+		for _, number := range numbers[:min(len(numbers), maxRows)] {
+			if index := int(number >> model.ChunkBits); index < len(column.chunks) {
+				chunk, row := &column.chunks[index], int(number&model.ChunkMask)
+				if row < len(chunk.numbers) {
+					cells = append(cells, (*byte)(unsafe.Pointer(&chunk.numbers[row])))
+				} else if chunk.texts != nil && row < len(chunk.texts.Texts()) {
+					cells = append(cells, (*byte)(unsafe.Pointer(&chunk.texts.Texts()[row])))
+				}
+			}
+		}
+		prefetch.Each(cells)
+	}
 }
 
 // readChunk counts the members and the matches among the listed rows of a chunk, and adds the
