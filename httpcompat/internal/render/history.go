@@ -13,11 +13,12 @@ func AppendHistory(dst []byte, subject string, applied uint64, dates []int64, co
 	dst = AppendArray(append(dst, `,"columns":`...), columns, func(dst []byte, c *protocol.ScreenValues) []byte { return AppendText(dst, c.Name) })
 	dst = append(dst, `,"data":[`...)
 	values := newValueObjects(columns, new(nameBuffers))
+	var days times.Series
 	for row, date := range dates {
 		if row > 0 {
 			dst = append(dst, ',')
 		}
-		dst = append(times.Append(append(dst, `{"report_date":"`...), date), `","values":`...)
+		dst = append(days.Append(append(dst, `{"report_date":"`...), date), `","values":`...)
 		dst = append(values.appendRow(dst, row), '}')
 	}
 	return append(dst, ']')

@@ -48,7 +48,7 @@ func appendFixedPoint(dst []byte, f float64) (_ []byte, ok bool) {
 	places := (bias + mantissaBits + 1 - bits>>mantissaBits) & 63
 	one := uint64(1) << places
 	rest := (bits&(1<<mantissaBits-1) | 1<<mantissaBits) << 1
-	dst = append(strconv.AppendUint(dst, rest>>places, 10), '.')
+	dst = append(appendWhole(dst, rest>>places), '.')
 	rest &= one - 1
 	for margin := uint64(10); ; margin *= 10 {
 		rest *= 10
@@ -61,4 +61,17 @@ func appendFixedPoint(dst []byte, f float64) (_ []byte, ok bool) {
 		}
 		dst = append(dst, digit)
 	}
+}
+
+// appendWhole is strconv.AppendUint, and faster for the whole part of most prices.
+func appendWhole(dst []byte, n uint64) []byte {
+	switch {
+	case n < 10:
+		return append(dst, '0'+byte(n))
+	case n < 100:
+		return append(dst, '0'+byte(n/10), '0'+byte(n%10))
+	case n < 1000:
+		return append(dst, '0'+byte(n/100), '0'+byte(n/10%10), '0'+byte(n%10))
+	}
+	return strconv.AppendUint(dst, n, 10)
 }

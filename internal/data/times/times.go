@@ -71,6 +71,30 @@ func Append(dst []byte, seconds int64) []byte {
 	return append(appendTwo(dst, second%60), 'Z')
 }
 
+// Series appends times as Append does, and is faster if neighbours are days of the same month. Its
+// zero value is ready for use.
+type Series struct {
+	// month is "YYYY-MM-" for some days, the first of which begins at the time first.
+	month       [8]byte
+	first, days int64
+}
+
+// Append appends the next time.
+func (s *Series) Append(dst []byte, seconds int64) []byte {
+	since := seconds - s.first
+	if day := since / protocol.SecondsPerDay; since >= 0 && day < s.days && since%protocol.SecondsPerDay == 0 {
+		return appendTwo(append(dst, s.month[:]...), day+1)
+	}
+	start := len(dst)
+	dst = Append(dst, seconds)
+	if text := dst[start:]; len(text) == len(time.DateOnly) {
+		const shortestMonth = 28
+		day := int64(text[8]-'0')*10 + int64(text[9]-'0')
+		s.month, s.first, s.days = [8]byte(text), seconds-(day-1)*protocol.SecondsPerDay, max(day, shortestMonth)
+	}
+	return dst
+}
+
 func appendTwo(dst []byte, n int64) []byte { return append(dst, byte('0'+n/10), byte('0'+n%10)) }
 
 // Year returns the UTC year of a time.

@@ -216,3 +216,18 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestASeriesPrintsWhatAppendPrints(t *testing.T) {
+	const day = protocol.SecondsPerDay
+	for _, start := range []int64{0, 19_800 * day, -719_528 * day, 2_932_896 * day} {
+		for _, step := range []int64{-day, day, -3 * day, 29 * day, day / 2, -1} {
+			var series times.Series
+			for i := range int64(800) {
+				seconds := start + (i-400)*step
+				if got, want := series.Append([]byte("a"), seconds), times.Append([]byte("a"), seconds); string(got) != string(want) {
+					t.Fatalf("at %d after a step of %d: %s, want %s", seconds, step, got, want)
+				}
+			}
+		}
+	}
+}

@@ -209,6 +209,9 @@ func beginsDate(heads []protocol.Head, row int) bool {
 
 // rowsUpTo returns how many rows belong to the first so many report dates.
 func rowsUpTo(heads []protocol.Head, dates int) int {
+	if len(heads) <= dates {
+		return len(heads)
+	}
 	for row := range heads {
 		if beginsDate(heads, row) {
 			if dates--; dates < 0 {
