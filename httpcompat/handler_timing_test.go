@@ -17,7 +17,6 @@ import (
 // looking for an order: what is measured is what stands around it.
 type pageBackend struct {
 	localBackend
-	never
 	market map[string]*protocol.Subject
 }
 
