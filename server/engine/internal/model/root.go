@@ -255,6 +255,19 @@ func (r *Root) PrefetchSubjects(numbers []uint32) {
 	prefetch.Each(texts)
 }
 
+// PrefetchCells is PrefetchSubjects for the values of a column that is stored by chunk. cellsOf
+// returns the values of a chunk, which may have none.
+func PrefetchCells[Chunk, Cell any](numbers []uint32, chunks []Chunk, cellsOf func(*Chunk) []Cell) {
+	const most = 64
+	wanted := make([]*Cell, 0, most)
+	for _, n := range numbers[:min(len(numbers), most)] {
+		if cells, row := cellsOf(&chunks[n>>ChunkBits]), int(n&ChunkMask); row < len(cells) {
+			wanted = append(wanted, &cells[row])
+		}
+	}
+	prefetch.Each(wanted)
+}
+
 // numberOf returns where the number is by which clients know a subject.
 func (r *Root) numberOf(number uint32) *uint32 {
 	return &r.subjects[number>>ChunkBits].numbers[number&ChunkMask]

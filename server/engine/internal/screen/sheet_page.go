@@ -2,11 +2,9 @@ package screen
 
 import (
 	"math"
-	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
-	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -137,21 +135,18 @@ func (s *Session) readSheet(found *sheet, q *sheetQuery, r *protocol.ScreenResul
 
 // prefetchRows lets the cache misses overlap that the values of some subjects cause.
 func prefetchRows(columns []*sheetColumn, numbers []uint32) {
-	const maxRows = 64
-	var buffer [maxRows]*byte
 	for _, column := range columns {
-		cells := buffer[:0]
-		for _, number := range numbers[:min(len(numbers), maxRows)] {
-			if index := int(number >> model.ChunkBits); index < len(column.chunks) {
-				chunk, row := &column.chunks[index], int(number&model.ChunkMask)
-				if row < len(chunk.numbers) {
-					cells = append(cells, (*byte)(unsafe.Pointer(&chunk.numbers[row])))
-				} else if chunk.texts != nil && row < len(chunk.texts.Texts()) {
-					cells = append(cells, (*byte)(unsafe.Pointer(&chunk.texts.Texts()[row])))
+		switch column.typ {
+		case expr.Text, expr.Set:
+			model.PrefetchCells(numbers, column.chunks, func(c *sheetChunk) []string {
+				if c.texts == nil {
+					return nil
 				}
-			}
+				return c.texts.Texts()
+			})
+		default:
+			model.PrefetchCells(numbers, column.chunks, func(c *sheetChunk) []float64 { return c.numbers })
 		}
-		prefetch.Each(cells)
 	}
 }
 
