@@ -415,7 +415,8 @@ test("every view says that it is delayed while a calendar expects data", async t
 
 test("a stock's page is delayed if only its history is", async t => {
   await open(t, "movers")
-  const late = { json: { data: [] }, headers: { "Kamaitachi-Delayed": "node_behind; since=1700000000" } } // as from another node than the watch's
+  const stale = { code: "node_behind", since: 1700000000, message: "the data may be delayed" }
+  const late = { json: { data: [], stale }, headers: { "Kamaitachi-Delayed": "node_behind; since=1700000000" } } // as from another node than the watch's
   for (const [key, response] of [["XNYS:S00001", late], ["XETR:S00002", { status: 404 }]]) { // as from an nginx without the route
     await page.route("**/api/v2/history", route => route.fulfill(response))
     await go(`stock?subject=${key}`)

@@ -119,7 +119,12 @@ func (r retail) checkDelayedHistory() {
 	r.await(r.nodes[0].Feed(r.Context(), feed))
 	delayOf := func(column string) string {
 		ann := r.withHistory(time.Now().String(), historyScreens) // polling must not reach a limit
-		return ann.discreet(200, `POST history {"saved":"stock","subject":"s01","select":["`+column+`"]}`).Header.Get("Kamaitachi-Delayed")
+		response := ann.discreet(200, `POST history {"saved":"stock","subject":"s01","select":["`+column+`"]}`)
+		delay := response.Header.Get("Kamaitachi-Delayed")
+		if (delay != "") != strings.Contains(response.text, `"stale":`) { // Clients read only the body.
+			r.Errorf("the header says %q, and the body is %s", delay, response.text)
+		}
+		return delay
 	}
 	r.cluster.Within("the statements are delayed", func() bool { return strings.HasPrefix(delayOf("sales"), protocol.NoticeFeedStopped) })
 	if delay := delayOf("close"); strings.HasPrefix(delay, protocol.NoticeFeedStopped) {
