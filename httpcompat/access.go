@@ -34,7 +34,7 @@ type access struct {
 
 	user        *auth.User     // nil = the client was not asked for credentials, or is not verified yet
 	endUser     *enduser.User  // in place of user
-	grant       *enduser.Grant // of endUser, or of the end user for whom a gateway asks
+	grant       *enduser.Grant // It belongs to endUser, or to the end user of a gateway.
 	client      auth.Client
 	credentials []byte
 	bearer      bool // the scheme of the credentials

@@ -29,8 +29,9 @@ type request struct {
 	id      []byte
 	decoder decode.Decoder
 	result  queryResult
-	list    *screenResult  // of listResults, until the response is written; nil = none
-	history *historyResult // of historyResults, likewise
+	// list and history come from their pools when needed, and last until the response is written.
+	list    *screenResult
+	history *historyResult
 	requestState
 }
 

@@ -113,7 +113,7 @@ func (s *sample) note(name string, values ...float64) {
 type trial struct {
 	*lab
 	name string // This is the name of the benchmark.
-	node *node  // of the subject
+	node *node  // This node is the subject of the benchmark.
 	// replySize is the mean size of the subject's responses, in bytes. Peers send responses of this
 	// size.
 	replySize float64

@@ -9,7 +9,7 @@ import (
 // and what can be seen of the other tables from there.
 type row struct {
 	place
-	history []*Report // of the table that is being stepped, newest first
+	history []*Report // These are the reports of the stepped table, newest first.
 	origin  *row      // step 0 of the innermost function, if flows must have its span
 	// quarterKinds are the kinds of indicators that are read as single quarters.
 	quarterKinds []string
@@ -23,7 +23,7 @@ type place struct {
 	mistake string
 	subject *Subject
 
-	table   string  // that is being stepped; outside functions over time, the query's
+	table   string  // This is the stepped table, or the query's outside functions over time.
 	foreign bool    // the row is directly inside of
 	outside string  // the table that is being stepped outside that of
 	stepped bool    // the row is inside a function over time, or of
@@ -31,7 +31,7 @@ type place struct {
 	anyAge  bool    // the row lists the parts of a call, which show even if step 0 is overdue
 	seen    Cut     // under which history was read
 	report  *Report // nil at a step without a report
-	cut     Cut     // of the other tables
+	cut     Cut     // It limits what is seen of the other tables.
 	day     int     // from which "within" measures the age of their reports
 
 	entry    *Report // the report at which the table was entered

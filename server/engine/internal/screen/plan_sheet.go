@@ -170,9 +170,11 @@ func (p Plan) findSheetMembers(whole *protocol.Screen, names screenCatalog) (*sh
 			m.matches[chunk] = results.Passed(whereResult)
 		}
 	})
-	if m.widest = m.beforeAmong.appendRows(nil); m.beforeAmong == nil {
-		m.widest = m.universe.appendRows(nil)
+	widest := m.universe
+	if m.beforeAmong != nil {
+		widest = m.beforeAmong
 	}
+	m.widest = widest.appendRows(nil)
 	return m, err
 }
 

@@ -6,7 +6,6 @@ import (
 	"unique"
 	"unsafe"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/caches"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
@@ -193,9 +192,6 @@ func (c *columnCache) fitsSheet(bytes int) bool { return bytes*maxSheetShare <= 
 // no entry. A query on an event loop creates none.
 func (u *universe) sheetEntry(q *sheetQuery) (entry sheetEntry, ok bool) {
 	cache := &u.service.columns
-	if !cache.admits(caches.Sheets) {
-		return entry, false
-	}
 	u.derived.inputs = u.reader.AppendAttributesKey(u.reader.AppendKey(u.derived.inputs[:0]))
 	key := derivedKey{
 		epoch:     u.Root.Epoch(),

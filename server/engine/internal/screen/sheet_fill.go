@@ -19,7 +19,7 @@ func (s *Session) requestsToPay(q *sheetQuery) int64 {
 		// A list costs about rowsPerListed rows of a chunk for each of its subjects, and as much
 		// again for fixedListed further subjects.
 		rowsPerListed, fixedListed = 32, 32
-		// Formulas at a past date are not cached, so each sheet computes them anew.
+		// Formulas at a past date are not cached, so each sheet computes them again.
 		pastFactor = 8
 	)
 	u := &s.universe
