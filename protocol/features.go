@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -14,7 +13,8 @@ import (
 //	Cadence Cadence `wire:"cadence,feature=numbers"`
 //
 // Nodes and gateways clear such a field in responses to clients that lack the feature. The SDK and
-// gateways do not send a request that sets the field to a node that lacks the feature.
+// gateways do not send a request that sets the field to a node that lacks the feature. The field
+// Fresh of a ranking is the exception: they send the request without it (Op.WithoutFresh).
 //
 // A FeatureSet has only 64 bits, so a release adds at most one feature, which all its new fields
 // share. The first new field of a release appends that feature to the list features, named after
@@ -35,8 +35,13 @@ var features = []string{
 	FeatureMarketZone, FeatureExpectedSubjects, FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers,
 	FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters, FeatureLocalMidnights, FeatureRowsTable,
 	"computed_keys", "tag_dates", FeatureAddTopics, FeatureGrants, FeatureOverdue, FeatureForecasts, FeatureAsFiled,
-	FeatureStaleReplies, FeatureFormerKeys,
+	FeatureStaleReplies, FeatureFormerKeys, FeatureRelease08,
 }
+
+// FeatureRelease08 is the feature of all fields that release 0.8.0 has added.
+const FeatureRelease08 = "release_0_8"
+
+var release08Feature = FeatureSetOf(FeatureRelease08)
 
 // baseRelease is the oldest release of nodes and gateways that clients work with. Its features are
 // the first baseFeatureCount of the list.
@@ -104,8 +109,11 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 	case *Snapshot:
 		// The most frequent requests have few fields with features. Testing them directly avoids
 		// reflection.
-		if !m.Notices {
+		if !m.Notices && m.Fresh == "" {
 			return 0
+		}
+		if !m.Notices {
+			return release08Feature
 		}
 	case *Period:
 		if !m.OmitInherited && !m.Adjusted && !m.AsFiled {
@@ -183,9 +191,9 @@ func (o Op) decodeDowngraded(payload []byte, have FeatureSet) (Message, error) {
 	if err := m.Decode(payload); err != nil {
 		return nil, err
 	}
-	if p, ok := m.(*PageResult); ok && hasPages(cmp.Or(p.Op, p.RenamedIn)) {
+	if p, ok := m.(*PageResult); ok && hasPages(p.innerOp()) {
 		var err error
-		p.Result, err = cmp.Or(p.Op, p.RenamedIn).DowngradePayload(p.Result, have)
+		p.Result, err = p.innerOp().DowngradePayload(p.Result, have)
 		if err != nil {
 			return nil, err
 		}
@@ -247,11 +255,11 @@ func gatesOf(t reflect.Type) (g gates) {
 	}
 	for i := range t.NumField() {
 		tag, encoded := t.Field(i).Tag.Lookup("wire")
-		if !encoded || strings.HasSuffix(tag, ",requested") {
+		if !encoded {
 			continue
 		}
 		f := gate{index: i, inner: gatesOf(t.Field(i).Type)}
-		if name := featureOfTag(tag); name != "" {
+		if name := featureOfTag(tag); name != "" && !strings.HasSuffix(tag, ",requested") {
 			f.feature = FeatureSetOf(name)
 			if f.feature == 0 {
 				panic("protocol: " + t.Name() + "." + t.Field(i).Name + ": unknown feature " + name)

@@ -25,6 +25,8 @@ type ListRanking struct {
 	// Topic replaces the list of subjects if it is not empty.
 	Topic     string
 	Timestamp Instant
+	// LeavesOut is true if the ranking of a topic has FreshCurrent.
+	LeavesOut bool
 }
 
 // Listed holds the fields that ListRanking and ListSeries have in common.
@@ -71,13 +73,13 @@ func (l *ListRanking) Read(payload []byte) bool {
 
 // begin resets l, and returns the number of fields in a payload. The fast path supports the first
 // five fields of a Snapshot: view, ranking, subjects, topic and timestamp. It returns 0 if the
-// payload has more.
+// payload has more, unless it may end with currentTail.
 func (l *ListRanking) begin(payload []byte) (fields int) {
 	l.reset()
-	l.Ranking, l.Topic, l.Timestamp = Ranking{}, "", Instant{}
+	l.Ranking, l.Topic, l.Timestamp, l.LeavesOut = Ranking{}, "", Instant{}, false
 	// Four bytes are the headers of the payload, the view, the table name and the IDs. readView
 	// relies on this check to read the view's header.
-	if len(payload) < 4 || payload[0]-markFixArray > 5 {
+	if len(payload) < 4 || payload[0]-markFixArray > 5 && payload[0] != markFixArray|fieldsWithFresh {
 		return 0
 	}
 	return int(payload[0] - markFixArray)
@@ -217,7 +219,14 @@ func (l *ListRanking) readRanking(b []byte, at int) int {
 	return at
 }
 
-// readTopicAndTimestamp parses the topic, and also the timestamp if the payload has five fields.
+// A ranking of a topic with FreshCurrent has fieldsWithFresh fields. If it has no range, condition
+// or notices, currentTail follows its timestamp.
+const (
+	fieldsWithFresh = 9
+	currentTail     = "\x90\xa0\x00\xa7" + FreshCurrent
+)
+
+// readTopicAndTimestamp parses the topic, and all later fields of the payload.
 func (l *ListRanking) readTopicAndTimestamp(b []byte, at, fields int) int {
 	end := shortStringEnd(b, at)
 	if end > len(b) {
@@ -227,6 +236,12 @@ func (l *ListRanking) readTopicAndTimestamp(b []byte, at, fields int) int {
 	at = end
 	if fields > 4 {
 		l.Timestamp, at = recentInstant(b, at)
+	}
+	if fields == fieldsWithFresh {
+		if at > len(b) || string(b[at:]) != currentTail || l.Topic == "" {
+			return badOffset
+		}
+		l.LeavesOut, at = true, len(b)
 	}
 	return at
 }

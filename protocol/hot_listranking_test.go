@@ -30,6 +30,8 @@ func FuzzListRanking(f *testing.F) {
 	f.Add(q.AppendTo(nil))
 	q.Timestamp = Instant{}
 	f.Add(q.AppendTo(nil))
+	q.Fresh = FreshCurrent
+	f.Add(q.AppendTo(nil))
 	q.Offset = 1 << 20
 	f.Add(q.AppendTo(nil))
 	q.Limit = MaxListed + 1
@@ -51,8 +53,19 @@ func FuzzListRanking(f *testing.F) {
 			!slices.Equal(l.Subjects, s.Subjects) || !bytes.Equal(l.Numbers, s.Numbers) {
 			t.Fatalf("%x is read as %+v, and is %+v", payload, l, s)
 		}
-		if len(s.ReportTypes) > 0 || s.KnownAt.Given || s.Range.given() || s.Where != "" {
+		if len(s.ReportTypes) > 0 || s.KnownAt.Given || s.Range.given() || s.Where != "" || s.Notices ||
+			l.LeavesOut != LeavesOut(&s) || l.LeavesOut != (s.Fresh != "") {
 			t.Fatalf("%x says more than was read: %+v", payload, s)
 		}
 	})
+}
+
+func TestARankingThatLeavesOutHasTheFastPath(t *testing.T) {
+	for _, timestamp := range []Instant{{}, At(1_700_000_000)} {
+		q := Snapshot{View: View{IDs: []string{"a"}}, Topic: "t", Timestamp: timestamp, Fresh: FreshCurrent}
+		var l ListRanking
+		if !l.Read(q.AppendTo(nil)) || !l.LeavesOut || l.Timestamp != timestamp {
+			t.Errorf("%+v is read as %+v", q, l)
+		}
+	}
 }

@@ -121,9 +121,11 @@ func (s *Snapshot) AppendTo(dst []byte) []byte {
 	w.wrote(dst, s.Range.given())
 	dst = appendString(dst, s.Where)
 	w.wrote(dst, s.Where != "")
-	if s.Notices {
-		dst = appendUint(dst, 1)
-		w.wrote(dst, true)
+	if s.Notices || s.Fresh != "" {
+		dst = appendFlag(dst, s.Notices)
+		w.wrote(dst, s.Notices)
+		dst = appendString(dst, s.Fresh)
+		w.wrote(dst, s.Fresh != "")
 	}
 	return w.finish(dst)
 }
@@ -136,9 +138,9 @@ func (s *Snapshot) Decode(payload []byte) error {
 	s.Timestamp = Instant{}
 	s.Range = Range{}
 	s.Where = ""
-	s.Notices = false
+	s.Notices, s.Fresh = false, ""
 	c := cursor{buf: payload, message: "Snapshot"}
-	f := c.fields(8)
+	f := c.fields(9)
 	if f.next(&c, "view") {
 		s.View.decode(&c)
 	}
@@ -162,6 +164,9 @@ func (s *Snapshot) Decode(payload []byte) error {
 	}
 	if f.next(&c, "notices") {
 		s.Notices = c.uint(1) != 0
+	}
+	if f.next(&c, "fresh") {
+		s.Fresh = c.str()
 	}
 	return c.end()
 }

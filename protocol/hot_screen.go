@@ -24,12 +24,14 @@ func (s *ScreenResult) AppendTo(dst []byte) []byte {
 	}
 	w.wrote(dst, len(s.Columns) > 0)
 	dst = appendNotices(dst, &w, s.Notices)
-	if s.Unknown != 0 || len(s.Formats)+len(s.Renamed) > 0 {
+	if s.Unknown != 0 || s.LeftOut != 0 || len(s.Formats)+len(s.Renamed) > 0 {
 		dst = appendInt(dst, int64(s.Unknown))
 		w.wrote(dst, s.Unknown != 0)
 		dst = appendStrings(dst, s.Formats)
 		w.wrote(dst, len(s.Formats) > 0)
 		dst = appendRenamed(dst, &w, s.Renamed)
+		dst = appendInt(dst, int64(s.LeftOut))
+		w.wrote(dst, s.LeftOut != 0)
 	}
 	return w.finish(dst)
 }
@@ -50,7 +52,7 @@ func (s *ScreenResult) Decode(payload []byte) error {
 }
 
 func (s *ScreenResult) decode(c *cursor) {
-	f := c.fields(screenResultFields)
+	f := c.fields(10)
 	if f.next(c, "total") {
 		s.Total = c.count()
 	}
@@ -83,6 +85,9 @@ func (s *ScreenResult) decode(c *cursor) {
 	}
 	if f.next(c, "renamed") {
 		s.Renamed = c.renamed()
+	}
+	if f.next(c, "left_out") {
+		s.LeftOut = c.count()
 	}
 }
 

@@ -50,6 +50,8 @@ func TestOptionsAndNoticesNeedTheirFeatures(t *testing.T) {
 	}{
 		{OpSnapshot, &Snapshot{Where: "a > 0"}, nil},
 		{OpSnapshot, &Snapshot{Notices: true}, []string{FeatureNotices}},
+		{OpSnapshot, &Snapshot{Fresh: FreshCurrent}, []string{FeatureRelease08}},
+		{OpSnapshot, &Snapshot{Notices: true, Fresh: FreshCurrent}, []string{FeatureNotices, FeatureRelease08}},
 		{OpSelectPeriod, &SelectPeriod{Notices: true}, []string{FeatureNotices}},
 		{OpScreen, &Screen{Among: "a > 0", Notices: true}, []string{FeatureOptions, FeatureNotices}},
 		{OpGroups, &Groups{Screen: Screen{Fresh: "1d"}}, []string{FeatureOptions}},
@@ -59,12 +61,12 @@ func TestOptionsAndNoticesNeedTheirFeatures(t *testing.T) {
 		if got := tt.op.RequestFeatures(tt.m).Names(); !slices.Equal(got, tt.want) {
 			t.Errorf("case %d needs %v, want %v", i, got, tt.want)
 		}
-		if tt.op.NeedsDowngrade(FeatureSetOf(FeatureScreenDetails, FeatureFormerKeys)) {
+		if tt.op.NeedsDowngrade(FeatureSetOf(FeatureScreenDetails, FeatureFormerKeys, FeatureRelease08)) {
 			t.Errorf("the response of case %d depends on features", i)
 		}
 	}
-	if got := requestGates[OpSnapshot].fields; len(got) != 1 {
-		t.Errorf("Snapshot has %d fields with features; RequestFeatures checks only Notices", len(got))
+	if got := requestGates[OpSnapshot].fields; len(got) != 2 {
+		t.Errorf("Snapshot has %d fields with features; RequestFeatures checks only Notices and Fresh", len(got))
 	}
 	if !(&Screen{Among: "px.close > 5"}).NamesTables() {
 		t.Error("a table in among is not noticed, so permissions would not apply to it")

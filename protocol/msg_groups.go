@@ -60,6 +60,9 @@ type GroupList struct {
 	// DateColumns holds all columns of the first date, then all columns of the second date, and so
 	// on.
 	DateColumns []ScreenValues `wire:"date_columns,max=maxList,feature=formulas,requested"`
+
+	// LeftOut is as in ScreenResult.
+	LeftOut int `wire:"left_out,feature=release_0_8"`
 }
 
 // GroupDate is the result of Groups at one of its dates, without the columns.
@@ -71,6 +74,7 @@ type GroupDate struct {
 	Groups    int      `wire:"groups"`
 	Names     []string `wire:"names,max=MaxLimit"`
 	Notices   []Notice `wire:"notices,max=MaxNotices"`
+	LeftOut   int      `wire:"left_out,feature=release_0_8"`
 }
 
 // Date returns the result at Dates[i]. It shares memory with g.
@@ -86,6 +90,7 @@ func (g *GroupList) Date(i int) *GroupList {
 		Names:     d.Names,
 		Columns:   g.DateColumns[i*n : (i+1)*n : (i+1)*n],
 		Notices:   d.Notices,
+		LeftOut:   d.LeftOut,
 	}
 }
 
@@ -99,6 +104,7 @@ func (g *GroupList) AddDate(at int64, l *GroupList) {
 		Groups:    l.Groups,
 		Names:     l.Names,
 		Notices:   l.Notices,
+		LeftOut:   l.LeftOut,
 	})
 	g.DateColumns = append(g.DateColumns, l.Columns...)
 }

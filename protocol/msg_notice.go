@@ -26,7 +26,7 @@ const (
 	NoticeMixedTypes = "mixed_types"
 	// NoticeLookAhead means that a query has asked for reports that were declared after its date.
 	NoticeLookAhead = "look_ahead"
-	// NoticeStale means that a ranking has overdue reports, or that fresh leaves out every subject.
+	// NoticeStale means that fresh leaves out every subject.
 	NoticeStale = "stale"
 	// NoticeAssumedFiscalYear means that fiscal years are assumed to end in December.
 	NoticeAssumedFiscalYear = "assumed_fiscal_year"

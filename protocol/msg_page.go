@@ -1,6 +1,9 @@
 package protocol
 
-import "bytes"
+import (
+	"bytes"
+	"cmp"
+)
 
 // FeatureCursors is the feature of HELLO for PAGE.
 const FeatureCursors = "cursors"
@@ -69,7 +72,13 @@ type PageResult struct {
 	// RenamedIn is the query's operation if Result has the field Renamed, and otherwise 0. It has
 	// the same purpose as Op.
 	RenamedIn Op `wire:"renamed_in,feature=former_keys"`
+	// LeftOutIn is the query's operation if Result is of a type with the field LeftOut, and
+	// otherwise 0. It has the same purpose as Op.
+	LeftOutIn Op `wire:"left_out_in,feature=release_0_8"`
 }
+
+// innerOp returns the operation of Result if that may need a downgrade, and otherwise 0.
+func (p *PageResult) innerOp() Op { return cmp.Or(p.Op, p.RenamedIn, p.LeftOutIn) }
 
 // AppendTo appends the message.
 func (p *PageResult) AppendTo(dst []byte) []byte { return pageResultLayout.appendTo(dst, p) }

@@ -130,6 +130,9 @@ type Snapshot struct {
 	Range     Range    `wire:"range"`                   // report_date within
 	Where     string   `wire:"where"`                   // see Condition
 	Notices   bool     `wire:"notices,feature=notices"` // requests the notices of the result
+	// Fresh applies to a topic. With a client, the ranking leaves out overdue and delisted subjects
+	// unless Fresh is FreshNone. A node leaves them out only for FreshCurrent; see SpellFresh.
+	Fresh string `wire:"fresh,feature=release_0_8"`
 }
 
 // Op returns OpSnapshot.
@@ -223,6 +226,8 @@ type SelectSnapshot struct {
 	Range     Range   `wire:"range"`
 	Where     string  `wire:"where"`                   // see Condition
 	Notices   bool    `wire:"notices,feature=notices"` // requests the notices of the result
+	// Fresh is as in Snapshot. It has no effect if the selection names a subject.
+	Fresh string `wire:"fresh,feature=release_0_8"`
 }
 
 // Op returns OpSelectSnapshot.

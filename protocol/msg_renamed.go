@@ -134,13 +134,14 @@ func CurrentKey(renamed []Renamed, listed string) string {
 	return listed
 }
 
-// The numbers of fields of the responses that end with Renamed.
+// These are the numbers of the fields of two responses, up to and including Renamed.
 const (
 	resultFields       = 14
 	screenResultFields = 9
 )
 
-// ListsRenamed reports whether an encoded response of the operation has the field Renamed.
+// ListsRenamed reports whether an encoded response of the operation has the field Renamed. That
+// field may be empty if a later field follows it.
 func (o Op) ListsRenamed(payload []byte) bool {
 	switch {
 	case len(payload) == 0:
@@ -148,7 +149,7 @@ func (o Op) ListsRenamed(payload []byte) bool {
 	case responseGates[o].messageType == resultType:
 		return payload[0] == markFixArray|resultFields
 	}
-	return responseGates[o].messageType == screenResultType && payload[0] == markFixArray|screenResultFields
+	return responseGates[o].messageType == screenResultType && payload[0] >= markFixArray|screenResultFields
 }
 
 // appendRenamed appends the field "renamed" of a message, and tells w whether it is present.

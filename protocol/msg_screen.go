@@ -86,8 +86,8 @@ type Screen struct {
 	TopPerSkips int  `wire:"top_per_skips,feature=grants"`
 }
 
-// FreshNone is the value of Screen.Fresh and Formula.Fresh that keeps overdue and delisted subjects
-// in the universe.
+// FreshNone is the value of the field Fresh of a screen, a ranking or a formula that keeps overdue
+// and delisted subjects in the universe.
 const FreshNone = "none"
 
 // FeatureOptions is the HELLO feature of nodes that accept Screen.Among, Screen.Fresh and
@@ -206,6 +206,9 @@ type ScreenResult struct {
 	// Renamed has the former keys by which the request has listed the subjects of some rows, in
 	// byte order. It may be kept.
 	Renamed []Renamed `wire:"renamed,max=maxList,feature=former_keys"`
+	// LeftOut is the number of subjects that have a report which the screen sees, but are not in
+	// Universe because they are overdue or delisted.
+	LeftOut int `wire:"left_out,feature=release_0_8"`
 }
 
 // FeatureScreenDetails is the HELLO feature for ScreenResult.Unknown and ScreenResult.Formats.

@@ -86,6 +86,7 @@ func (w *WatchEvent) Apply(old *ScreenResult) (page *ScreenResult, err error) {
 			Total:    w.Data.Total,
 			Kept:     w.Data.Kept,
 			Universe: w.Data.Universe,
+			LeftOut:  w.Data.LeftOut,
 			Rows:     old.Rows,
 			Columns:  old.Columns,
 			Renamed:  old.Renamed,
@@ -120,7 +121,8 @@ func (w *WatchEvent) applyChanges(old *ScreenResult) (*ScreenResult, error) {
 	}
 	page := emptyPage(old, len(sources))
 	unlisted := 0
-	page.Total, page.Kept, page.Universe, page.Renamed = w.Data.Total, w.Data.Kept, w.Data.Universe, old.Renamed
+	page.Total, page.Kept, page.Universe, page.LeftOut = w.Data.Total, w.Data.Kept, w.Data.Universe, w.Data.LeftOut
+	page.Renamed = old.Renamed
 	for _, s := range sources {
 		if s.page == nil {
 			for listed[unlisted] {
@@ -190,6 +192,7 @@ func emptyPage(like *ScreenResult, rows int) *ScreenResult {
 		Total:    like.Total,
 		Kept:     like.Kept,
 		Universe: like.Universe,
+		LeftOut:  like.LeftOut,
 		Rows:     slices.Grow([]ScreenRow(nil), rows),
 	}
 	for i := range like.Columns {
@@ -239,7 +242,8 @@ func sameColumns(a, b *ScreenResult) bool {
 
 // samePage reports whether two pages have equal counts and rows. They must have the same columns.
 func samePage(a, b *ScreenResult) bool {
-	same := a.Total == b.Total && a.Kept == b.Kept && a.Universe == b.Universe && len(a.Rows) == len(b.Rows)
+	same := a.Total == b.Total && a.Kept == b.Kept && a.Universe == b.Universe && a.LeftOut == b.LeftOut &&
+		len(a.Rows) == len(b.Rows)
 	for i := 0; same && i < len(a.Rows); i++ {
 		same = sameRow(a, i, b, i)
 	}

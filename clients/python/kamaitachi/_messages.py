@@ -230,13 +230,13 @@ TAG = Message("Tag", "kind str, text str")
 _TYPES["Tag"].read = _read_tag
 SNAPSHOT = Message(
     "Snapshot",
-    "view View, ranking Ranking, subjects [str], topic str, timestamp instant, range Range, where str, notices u8",
+    "view View, ranking Ranking, subjects [str], topic str, timestamp instant, range Range, where str, notices u8, fresh str",
 )
 PERIOD = Message("Period", "view View, subjects [str], range Range, omit_inherited u8, adjusted u8, as_filed u8")
 RECENT = Message("Recent", "view View, subjects [str], periods [i64], limit i64, adjusted u8")
 SELECT_SNAPSHOT = Message(
     "SelectSnapshot",
-    "selection Selection, view View, ranking Ranking, timestamp instant, range Range, where str, notices u8",
+    "selection Selection, view View, ranking Ranking, timestamp instant, range Range, where str, notices u8, fresh str",
 )
 SELECT_PERIOD = Message("SelectPeriod", "selection Selection, view View, ranking Ranking, range Range, where str, notices u8")
 GET = Message("Get", "table str, subject str")
@@ -269,7 +269,7 @@ RETURNS = Message(
     "weight str, trading_days u8",
 )
 PAGE = Message("Page", "operation u8, query bin, cursor str")
-PAGE_RESULT = Message("PageResult", "result bin, next str, operation u8, renamed_in u8")
+PAGE_RESULT = Message("PageResult", "result bin, next str, operation u8, renamed_in u8, left_out_in u8")
 PANEL = Message(
     "Panel", "screen Screen, from instant, to instant, dates [i64], known u8, lag i64, row_subjects [str], row_times [i64], total_rows i64"
 )
@@ -352,18 +352,18 @@ PANEL_BATCH = Message(
 SCREEN_RESULT = Message(
     "ScreenResult",
     "total i64, kept i64, universe i64, rows [ScreenRow], columns [ScreenValues], notices [Notice], unknown i64, formats [str],"
-    " renamed [Renamed]",
+    " renamed [Renamed], left_out i64",
 )
 EXPLAINED_PART = Message(
     "ExplainedPart",
     "in str, depth i64, column i64, value ScreenValues, failed u8, report_date instant, declare_date instant, report_type str",
 )
 EXPLANATION = Message("Explanation", "subject ScreenRow, is u8, parts [ExplainedPart], excluded_by str")
-GROUP_DATE = Message("GroupDate", "at i64, total i64, ungrouped i64, universe i64, groups i64, names [str], notices [Notice]")
+GROUP_DATE = Message("GroupDate", "at i64, total i64, ungrouped i64, universe i64, groups i64, names [str], notices [Notice], left_out i64")
 GROUP_LIST = Message(
     "GroupList",
     "total i64, ungrouped i64, universe i64, groups i64, names [str], columns [ScreenValues], notices [Notice], dates [GroupDate],"
-    " date_columns [ScreenValues]",
+    " date_columns [ScreenValues], left_out i64",
 )
 FIGURE_COLUMN = Message("FigureColumn", "name str, type u8, numbers [num], texts [str]")
 PERFORMANCE = Message(

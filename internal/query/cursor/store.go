@@ -100,6 +100,9 @@ func (c *cursor) page(n int) protocol.PageResult {
 	if c.op == protocol.OpScreen {
 		r.Op = c.op
 	}
+	if c.op == protocol.OpScreen || c.op == protocol.OpGroups {
+		r.LeftOutIn = c.op
+	}
 	if c.op.ListsRenamed(r.Result) {
 		r.RenamedIn = c.op
 	}
