@@ -139,6 +139,17 @@ checks:
     causes: the split was cancelled or has another date, or the vendor has adjusted the prices for it
     remedy: Delete or correct the split, or import the prices as traded.
 
+  # An ex-date may be a day without a bar.
+  - name: unadjusted-action
+    sets: [valuation, returns, volatility, beta, range, averages, rsi, macd, atr, adx, bollinger, kdj, movers]
+    on_a_day: "{close} > 0 and change(sum({unadjusted_action}, last 2w), 1d) > 0"
+    show: [{as: close, is: "{close}"}, {as: previous close, is: "ago({close}, 1d)"}]
+    says: no split ratio describes a corporate action, so figures across it are missing
+    causes: the action is a spin-off or a rights issue, its kind is unknown to the feed, or its ratio is bad
+    remedy: >-
+      If it is a split, correct its ratio, or take the feed's section from a new feed init. Otherwise only adjustment factors can give
+      its returns.
+
   - name: change
     sets: &price_sets [returns, volatility, beta, range, averages, rsi, macd, atr, adx, bollinger, kdj, movers]
     on_a_day: abs(ln({gain} / (1 + {vendor_change}))) > 0.1
@@ -156,5 +167,5 @@ checks:
     says: the adjusted price jumps without heavy trading
     causes: a split is missing, wrong or applied twice, an update is adjusted for a split and the older bars are not, or a close is wrong; a real move is no error
     remedy: Record or correct the split (docs/guides/markets.md#splits), or import the stock's whole history again.
-    explained_by: [unseen-split, change]
+    explained_by: [unseen-split, unadjusted-action, change]
     sample_if: returns_in_use

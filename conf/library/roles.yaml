@@ -66,6 +66,10 @@
   in: daily
   sparse: true
   names: [split, splits, stock_splits, split_ratio, split_factor, split_coefficient, {name: ratio, tables: [split, action]}]
+- role: unadjusted_action # 1 on the ex-date of an action that no split ratio describes, such as a spin-off
+  in: daily
+  sparse: true
+  names: [unadjusted_action]
 - {role: not_as_traded, in: prices, sparse: true, names: [not_as_traded]} # an import marks the bars that stay adjusted for dividends
 - {role: adj_factor, in: daily, names: [adj_factor, s_dq_adjfactor, hfq_factor, adjustment_factor, 复权因子]} # cumulative
 - role: daily_shares

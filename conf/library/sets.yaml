@@ -15,11 +15,16 @@
 # currency in that tag, in the currency of market_cap. {same_currency} is true if both tags name one currency. {sole_currency} is the
 # currency of the prices if they have only one.
 #
+# {last_action span} exists in formulas if a table has the role unadjusted_action. It is the number of the day of the last such action
+# within that span before the stock's latest bar.
+#
 # A definition is an expression, or a list of alternatives of which the first that has all its columns applies. The long form of an
 # alternative has: is (the expression), if and unless (names that must or must not be available), a note or a warning, and unadjusted
 # (it reads prices that nothing adjusts for splits).
 # A formula may have: in (the role whose table holds it) and span (the bars that it reads). A span in days needs daily bars. A formula
-# that reads unadjusted prices is missing while {split_today} is true for a bar of its span.
+# that reads unadjusted prices is missing while {split_today} is true for a bar of its span. A formula of a set is also missing while
+# an unadjusted action follows the first bar of its span, or the day first_bar if it has that key. A helper with by_name reads the dates
+# of its own table, so it is never written out.
 # A flow is the whole argument of ttm or sq, so that the factor of its unit can follow the call.
 # A term is written out wherever it is used, and a factor of 1 is dropped. A formula is stored, and used by its name.
 
@@ -96,6 +101,16 @@ terms:
   count_ignores_split: "{plain_count} / {count_before_split} between 0.95 and 1.05"
   outdated_count: ["{count_ignores_split} or {split_ahead_of_bars}", "{count_ignores_split}"]
   current_count_only: [{if: in_formula, is: "if({outdated_count}, missing, 1)"}]
+
+  # These guard against unadjusted actions. A formula in a table of statements has no such guard, because it would read a daily table,
+  # and yoy of that formula would then step through that table.
+  day_number: days(date("1970-01-01"), report_date)
+  bar_day: last(if({close} > 0, {day_number}, missing), 5d)
+  allows_for_actions: [{unless: adjusted close, is: "{adj_factor}"}, {unless: adjusted close, is: "{adj_close}"}, "{exchange_gain}"]
+  filed_across_action: "{last_action 18m} > 0"
+  per_share_guard: ["if({filed_across_action}, missing, 1)", "1"]
+  payment_guard: ["if({last_action 54w} > 0, missing, 1)", "1"]
+  action_count_guard: ["if({last_action 3y} > coalesce({share_count_day}, 0), missing, 1)", "1"]
 
   # These tell prices that the vendor has adjusted from prices as traded.
   split_close: [{unless: restated close, is: "{adjusted close}"}]
@@ -341,12 +356,25 @@ helpers:
     title: 1, or missing if the close is not the traded price
     format: "0"
     is: if({untraded}, missing, 1)
+  - name: unadjusted_action_day
+    title: day of an unadjusted action, counted from 1970
+    format: "0"
+    in: unadjusted_action
+    by_name: true
+    is: if({unadjusted_action} > 0, {day_number}, missing)
+  - name: share_count_day
+    title: day of the last share count, counted from 1970
+    format: "0"
+    by_name: true
+    is: ["last(if({shares} > 0, {day_number}, missing), 8q)", "last(if({shares_diluted} > 0, {day_number}, missing), 8q)"]
   # A tick does not change the next helpers, so a screen after a tick does not compute them again.
   - name: listed_shares
     title: last known share count
     format: "#,##0M"
     in: close
-    is: ["if({outvoted}, missing, {used_count}) * {unadjusted_count_guard}", "{used_count} * {unadjusted_count_guard}"]
+    is:
+      - if({outvoted}, missing, {used_count}) * {unadjusted_count_guard} * {action_count_guard}
+      - "{used_count} * {unadjusted_count_guard} * {action_count_guard}"
   - name: currency_rate
     title: value of the price's currency in that of the market cap
     format: "0.0000"
@@ -370,13 +398,14 @@ sets:
         format: "0.0"
         is:
           - {if: only_eps_restated, is: "{pe_of_earnings}"}
+          - if({filed_across_action} or ttm({adjusted eps}) is missing, {pe_of_earnings}, {pe_of_eps})
           - if(ttm({adjusted eps}) is missing, {pe_of_earnings}, {pe_of_eps})
-          - "{pe_of_eps}"
+          - "{pe_of_eps} * {per_share_guard}"
           - "{pe_of_earnings}"
           - if: in_formula
-            is: if({filed_across_split}, missing, {pe_of_plain_eps})
+            is: if({filed_across_split}, missing, {pe_of_plain_eps}) * {per_share_guard}
             note: Nothing adjusts {eps} for splits, so pe is missing for 18 months after a split.
-          - is: "{pe_of_plain_eps}"
+          - is: "{pe_of_plain_eps} * {per_share_guard}"
             warning: >-
               Nothing adjusts {eps} for splits, so pe is wrong for a year after a split.
               Import or feed the split ratios (docs/guides/markets.md#splits). Then run the library again with -replace.
@@ -390,10 +419,10 @@ sets:
         title: dividend yield, trailing year
         format: 0.00%
         is:
-          - {if: zeroed dividend, is: "if({dividends_known}, {paid} / {price}, missing)"}
-          - "{paid} / {price}"
+          - {if: zeroed dividend, is: "if({dividends_known}, {paid} / {price}, missing) * {payment_guard}"}
+          - "{paid} / {price} * {payment_guard}"
           - "{daily_dividend_yield}"
-          - ttm({adjusted dividends_per_share}) * {dividend_basis} / {tagged_fx} / {quote}
+          - ttm({adjusted dividends_per_share}) * {dividend_basis} / {tagged_fx} / {quote} * {per_share_guard}
 
   - name: margins
     title: trailing figures, margins and returns on capital
@@ -440,6 +469,7 @@ sets:
         title: return, 1 day
         format: 0.00%
         span: 5d
+        first_bar: ago({bar_day}, 1d)
         is: # a bar without its close or its factor has moved by an unknown amount, not by 0
           - {if: exchange_gain, is: "{exchange_gain} - 1"}
           - if: late_adjustment
@@ -480,6 +510,7 @@ sets:
         title: return, year to date
         format: 0.0%
         span: 1y
+        first_bar: last(if({new_year}, ago({bar_day}, 1d), missing), 1y)
         is:
           - {if: exchange_gain, is: "exp({log_index} - last(if({new_year}, ago({log_index}, 1d), missing), 1y)) - 1"}
           - "{latest} / last(if({new_year}, {previous}, missing), 1y) - 1"

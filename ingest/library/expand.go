@@ -2,6 +2,7 @@ package library
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -87,6 +88,8 @@ type expander struct {
 	naming     naming
 	probes     *probes // It is nil in an expander for queries.
 
+	markerDays map[*protocol.Table]*expression // It has the helper of each table of markers.
+
 	currencies         *currencies // It is nil if no stock names a currency, or before the search.
 	searchedCurrencies bool
 }
@@ -117,6 +120,8 @@ func (e *expander) resolve(name string) (out *expression, err error) {
 		out, err = e.probes.test(qualifier, roleName)
 	case qualifier == "ttm", qualifier == "sq":
 		out, err = e.callOnFlow(qualifier, roleName)
+	case qualifier == "last_action":
+		out, err = e.lastAction(roleName)
 	case qualifier == "applied":
 		out, err = e.applied(load().formulas[roleName])
 	case qualifier == "tagged":
@@ -391,8 +396,15 @@ func (e *expander) formula(f formula) (*expression, error) {
 	case !e.o.Replace:
 		w.taken, w.kept = "another formula", stored.Title == f.Title
 	}
-	if e.formulas[f.Name] = w; w.taken != "" {
+	e.formulas[f.Name] = w
+	switch {
+	case w.taken == "":
+	case !f.ByName:
 		return body, nil
+	case w.kept:
+		w.Formula = *w.table.Formula(w.ID)
+	default:
+		return nil, fmt.Errorf("%s: %s", w.ID, takenReason(w.table, w.taken))
 	}
 	out := &expression{pieces: []piece{{w.table, w.ID}}}
 	out.depend(body)
@@ -401,7 +413,7 @@ func (e *expander) formula(f formula) (*expression, error) {
 }
 
 // body returns the expression of a formula. If the formula reads prices that nothing adjusts, the
-// expression is missing while its span has a split.
+// expression is missing while its span has a split. The same holds for an unadjusted action.
 func (e *expander) body(f formula) (*expression, error) {
 	body, err := e.choose(f.Is)
 	if err != nil || f.Span == "" {
@@ -414,8 +426,8 @@ func (e *expander) body(f formula) (*expression, error) {
 			return nil, lack{"daily bars, but those in " + e.prices.Name + " are further apart"}
 		}
 	}
-	if !body.unadjusted {
-		return body, nil
+	if body, err = e.guardActions(f, body); err != nil || !body.unadjusted {
+		return body, err
 	}
 	hasSplit, err := e.fill("count({split_today}, " + f.Span + ", 1) > 0")
 	if errors.As(err, new(lack)) { // The data shows no splits, and the body has the warning about that.
@@ -423,7 +435,7 @@ func (e *expander) body(f formula) (*expression, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	return concat(literal("if("), hasSplit, literal(", missing, "), body, literal(")")), nil
+	return missingIf(hasSplit, body), nil
 }
 
 // inQuery returns how a query reads a formula of a table that has this body.

@@ -142,6 +142,9 @@ func (l *layout) search(r *role) (*column, error) {
 	if r.Role == "split" {
 		return l.splitRatios()
 	}
+	if r.Role == markerRole {
+		return l.firstMarker()
+	}
 	usable, err := l.candidates(r)
 	if err != nil {
 		return nil, err

@@ -97,7 +97,11 @@ func (d *definition) UnmarshalYAML(n *yaml.Node) error {
 type formula struct {
 	Name, Title, Format string
 	In, Span            string
+	FirstBar            string `yaml:"first_bar"`
+	ByName              bool   `yaml:"by_name"`
 	Is                  definition
+
+	isHelper bool
 }
 
 type screen struct {
@@ -166,6 +170,9 @@ var load = sync.OnceValue(func() *contents {
 	}
 	c.Checks = checks.Checks
 	maps.Copy(c.Terms, checks.Terms)
+	for i := range c.Helpers {
+		c.Helpers[i].isHelper = true
+	}
 	for _, s := range append([]Set{{Formulas: c.Helpers}}, c.Sets...) {
 		for _, f := range s.Formulas {
 			c.formulas[f.Name] = f

@@ -123,6 +123,16 @@ func TestLayouts(t *testing.T) {
 		"closes as traded":                 {tables: []string{bars + " adj_close", "f: shares"}, o: Options{Adjusted: new(false)}, want: []string{"!before a split"}},
 		"a daily count beside adjusted closes": {tables: []string{"px day splits: close/per_share split", "n day: shares_outstanding"},
 			want: []string{"Splits adjust px.close but not n.shares_outstanding"}},
+		"no markers": {tables: []string{"px day splits: close/per_share split", "f: shares eps/flow"}, want: []string{"!action", "!share_count_day"}},
+		"markers in two tables": {tables: []string{bars, "a day: unadjusted_action", "b day: unadjusted_action"},
+			want: []string{"a.unadjusted_action_day =", "b.unadjusted_action_day =",
+				"rsi = if(last(max(coalesce(last(a.unadjusted_action_day, last 2y), 0), coalesce(last(b.unadjusted_action_day, last 2y), 0)), 1d) > "}},
+		"markers beside a factor": {tables: []string{bars + " adj_factor", "a day: unadjusted_action", "f: shares"},
+			want: []string{"rsi = 100 * ", "sma_20 = if(ago(", "last 3y), 1d) > coalesce(f.share_count_day, 0)"}},
+		"markers beside a previous close": {tables: []string{bars + " pre_close", "a day: unadjusted_action"},
+			want: []string{"return_1y = product(", "missing, if(last(last(a.unadjusted_action_day, last 1y), 1d) > "}},
+		"the name of the markers' days is taken": {tables: []string{bars, "a day: unadjusted_action unadjusted_action_day"},
+			want: []string{"table a has an indicator of this name", "!px.rsi ="}},
 		"no column":       {tables: []string{bars}, o: Options{Roles: []string{"high=none"}}, want: []string{"!px.atr =", "high_52w = max(close, 52w, 1)"}},
 		"an unknown role": {tables: []string{bars}, o: Options{Roles: []string{"clsoe=px.close"}}, want: []string{`did you mean "close"`}},
 		"an unknown name": {tables: []string{bars}, o: Options{Roles: []string{"close=px.clos"}}, want: []string{`did you mean "px.close"`}},
@@ -218,14 +228,15 @@ func TestTheDataIsConsistent(t *testing.T) {
 		if err := (&protocol.Formula{ID: f.Name, Expression: "1", Format: f.Format}).Check(); err != nil || f.Title == "" || f.Format == "" {
 			t.Errorf("%s needs a title and a format: %v", f.Name, err)
 		}
-		definitions = append(definitions, f.Is)
+		definitions = append(definitions, f.Is, definition{{Is: cmp.Or(f.FirstBar, "1")}})
 	}
 	for _, one := range c.Checks {
 		definitions = append(definitions, templatesOf(t, one))
 	}
 	for _, a := range slices.Concat(definitions...) {
 		for _, name := range append(placeholder.FindAllString(a.Is+a.Note+a.Warning, -1), a.If, a.Unless) {
-			if _, name = splitQualifier(strings.Trim(name, "{}")); name != "" && !slices.Contains(names, name) {
+			qualifier, name := splitQualifier(strings.Trim(name, "{}"))
+			if qualifier != "last_action" && name != "" && !slices.Contains(names, name) {
 				t.Errorf("%s: %s is not defined", a.Is, name)
 			}
 		}

@@ -162,7 +162,8 @@ func newExpander(catalog []*protocol.Table, count Count, o *Options) (*expander,
 	if err != nil {
 		return nil, err
 	}
-	e := &expander{layout: l, o: o, expanded: map[string]*expression{}, formulas: map[string]*written{}}
+	e := &expander{layout: l, o: o, expanded: map[string]*expression{}, formulas: map[string]*written{},
+		markerDays: map[*protocol.Table]*expression{}}
 	e.probes = &probes{queries: e.forQueries(noNames), counts: map[string]int{}}
 	if o.Benchmark != "" && l.prices != nil {
 		c, err := l.benchmark(o.Benchmark)

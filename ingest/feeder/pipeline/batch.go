@@ -244,6 +244,7 @@ func (b *Batch) write(ctx context.Context, changes []Change, position string, la
 // fill is pack for the batch, and tells a running audit of the changes.
 func (b *Batch) fill(w *protocol.FeedWrite, changes []Change) []Change {
 	rest := pack(w, b.plan.Columns(), changes, b.limit)
+	b.feed.Warn.ofActions(&w.Put)
 	for i := range len(changes) - len(rest) {
 		b.touched.addChange(&changes[i])
 	}

@@ -93,6 +93,9 @@ func (p *Plan) convertWhole(row *dataset.Row, rec *dataset.Record) error {
 	if err := p.Convert(row, rec); err != nil {
 		return err
 	}
+	if p.marker.isMarked(row) {
+		p.marker.mark(rec)
+	}
 	if u := &rec.Attributes; p.HasReports() && u.Set&protocol.FieldTopics != 0 && !u.Effective.Given {
 		u.TopicMode = protocol.AddTopics // A feed of reports does not own its subjects' topics.
 	}

@@ -191,7 +191,9 @@ func (m *Mapper) planWithout(table protocol.Table, columns []sqldb.Column, ignor
 	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity(), names: names, filled: slices.Clone(c.Columns())}
 	p.subject = c.SubjectFields()
 	if m.o.StopOn != "" {
-		p.Mapped, p.stops = append(p.Mapped, stop), []int{stop}
+		if err := p.markBy(stop); err != nil {
+			return nil, err
+		}
 	}
 	p.refersByText = m.o.References != "" && len(p.subject) == 1 && columns[p.subject[0]].Kind == sqldb.Text
 	if m.o.Stage != nil {

@@ -23,7 +23,7 @@ type Plan struct {
 	names  []string // under which the fields are read
 	filled []string // the indicators that fields have values for
 
-	stops []int // A value in such a field makes the feed fail: see record.Definition.StopOn.
+	marker actionMarker
 
 	subject      []int // the fields that have the subject
 	ordered      bool  // of the rows that share an identity, the last one wins: see ordersBeyond
@@ -81,17 +81,6 @@ func (p *Plan) describe(row *dataset.Row, fields []int) string {
 		parts = append(parts, fmt.Sprintf("%s=%.60q", p.Fields[i].Name, row.Fields[i]))
 	}
 	return strings.Join(parts, ", ")
-}
-
-// checkStops fails for a row that the query has marked as one that it cannot read.
-func (p *Plan) checkStops(row *dataset.Row) error {
-	for _, i := range p.stops {
-		if len(row.Fields[i]) > 0 {
-			return fmt.Errorf("the row with %s has %s, which stops the feed; make the query handle it, or take the section from a new feed init",
-				p.describe(row, p.Key), p.describe(row, p.stops))
-		}
-	}
-	return nil
 }
 
 // mappedNames returns the names under which the used fields are read.

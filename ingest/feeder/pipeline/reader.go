@@ -123,9 +123,6 @@ func (r *Reader) NextRow() error {
 	if err == io.EOF && r.scope.widen() {
 		return errOtherSpelling
 	}
-	if err == nil {
-		err = r.checkStops(&r.Row)
-	}
 	if err == nil && r.OnRow != nil {
 		err = r.OnRow(&r.Row)
 	}

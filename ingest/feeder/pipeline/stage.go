@@ -109,6 +109,7 @@ func (s *Session) merge(ctx context.Context, changes []Change, write func([]Chan
 
 // putCopied writes reports of a copy.
 func (s *Session) putCopied(ctx context.Context, w *protocol.Put) error {
+	s.Feed.Warn.ofActions(w)
 	if s.Merger == nil {
 		return s.Put(ctx, w)
 	}

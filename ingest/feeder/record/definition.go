@@ -36,7 +36,7 @@ type Definition struct {
 	Tags       string // the columns that become tags, between commas
 	DatedBy    string // ByCommit, or "" = the rows have their dates
 	Backfill   bool   // With DatedBy, the values of the first copy also count for all earlier days.
-	StopOn     string // The feed fails while a row has a value in this column.
+	StopOn     string // A value in this column marks its row as an UnadjustedAction.
 
 	Members    bool // the rows are memberships in topics and tags
 	MemberDays dataset.MemberDays
@@ -82,6 +82,10 @@ const BackfillKey = "backfill"
 
 // StopOnKey is the name of Definition.StopOn.
 const StopOnKey = "stop-on"
+
+// UnadjustedAction is the indicator that is 1 on the ex-date of a corporate action which no split
+// ratio describes. The library of formulas knows it by this name.
+const UnadjustedAction = "unadjusted_action"
 
 // HideMissingKey is the name of Definition.HideMissing.
 const HideMissingKey = "hide-missing"

@@ -41,7 +41,7 @@ func decided(texts ...string) []string { return append(texts, "\n[feed corp_acti
 
 var actionProposals = map[string]proposalCase{
 	"names without prices": {mixedActions(plainNumbers, "'SPLIT', 2, 1, NULL", "'CASH_DIV', NULL, NULL, 1"),
-		decided("'split' THEN "+newByOld, "stop-on = unknown_kind", "after = corp_action")},
+		decided("'split' THEN "+newByOld, "unadjusted_action", "!stop-on", "after = corp_action")},
 	"prices against names": {mixedActions(plainNumbers, "'SPLIT', 1, 2, NULL") + fallsFrom(203), decided("'split' THEN 1e0 * c.ratio_old / ")},
 	"adjusted prices":      {mixedActions(plainNumbers, "'SPLIT', 2, 1, NULL") + fallsFrom(101), decided("'split' THEN " + newByOld)},
 	"one ratio":            {mixedActions("ratio float8", "'SPLIT', 10") + fallsFrom(1080), decided("'split' THEN c.ratio")},
@@ -64,7 +64,7 @@ var actionProposals = map[string]proposalCase{
 	"a ratio without a kind":   {mixedActions(plainNumbers, "NULL, 2, 1, NULL"), []string{"\nsql-unnamed = ?"}},
 	"a ratio of 1 by default":  {mixedActions(plainNumbers, "'DIVIDEND', 1, 1, 2"), decided("!'dividend' THEN")},
 	"no rows":                  {mixedActions(plainNumbers), decided("'split' THEN " + newByOld)},
-	"only dividends":           {mixedActions("cash_amt float8", "'CASH_DIV', 1"), decided("THEN c.cash_amt", "!after =", "!stop-on")},
+	"only dividends":           {mixedActions("cash_amt float8", "'CASH_DIV', 1"), decided("THEN c.cash_amt", "!after =", "unadjusted_action")},
 	"a kind stays text":        {mixedActions(plainNumbers, "'x'') OR (1', 2, 1, NULL"), decided("!or (1")},
 	"another doubt is not off": {strings.ReplaceAll(mixedActions(plainNumbers), "ex_dt date NOT NULL", "d1 date, d2 date"), []string{"\nuse = ?"}},
 }
@@ -79,23 +79,32 @@ func TestMariaDBInitAccountsForEveryAction(t *testing.T) {
 	checkProposals(t, dbtest.MariaDB(t), dropActionTables, actionProposals)
 }
 
-// checkActionsOfOneDay feeds a split, a bonus issue and two dividends of one day, and then a new
-// kind.
+// checkActionsOfOneDay feeds a split, a bonus issue and two dividends of one day, and then actions
+// that have no usable ratio.
 func checkActionsOfOneDay(t *testing.T, open func(*testing.T, string) *world) {
 	w := open(t, mixedActions(plainNumbers, "'SPLIT', 3, 2, 0.4", "'BONUS', 2, 1, NULL", "'CASH_DIV', NULL, NULL, 0.25", "'Special dividend', NULL, NULL, 1"))
 	w.run(1, words("feed -config "+w.proposedFile()), "[feed corp_action] sql-bonus = ?")
-	w.launch("-config", w.proposedFile("sql-bonus = 1 + "+newByOld))
+	f := w.launch("-config", w.proposedFile("sql-bonus = 1 + "+newByOld))
 	w.screenEquals("SELECT 'A', 'Alder', 4.5, 1.25", "corp_action", "split, dividend")
 
+	const figures = "ratio = coalesce(split, 0), dividend, marker = coalesce(unadjusted_action, 0)"
 	w.db.Exec("INSERT INTO corp_action VALUES (8, 2, '2023-07-03', 'EXTRA_DIV', NULL, NULL, 2), (9, 2, '2023-07-03', 'SCRIP', 2, 1, NULL)")
-	w.eventually(func() error {
-		if out, _ := w.command("feed", "status").CombinedOutput(); !strings.Contains(string(out), `unknown_kind="kind scrip"`) {
-			return fmt.Errorf("the feed has not stopped:\n%s", out)
-		}
-		return nil
-	})
-	w.db.Exec("UPDATE corp_action SET action_type = 'SPLIT' WHERE id = 9")
-	w.screenEquals("SELECT 'A', 'Alder', 4.5, 1.25 UNION ALL SELECT 'B', 'Birch', 2, 2", "corp_action", "split, dividend")
+	f.says("no split ratio describes these corporate actions: B on 2023-07-03")
+	for i, action := range []struct {
+		row    string
+		marker int
+	}{
+		{"'SCRIP', 2, 1", 1}, {"'Annual meeting', 1, 2", 0}, {"'Spin-off', 1, 1", 1}, {"'NAME_CHANGE', 2, 1", 0}, {"'RIGHTS_ISSUE', NULL, NULL", 1},
+		{"'X9', NULL, NULL", 0}, {"'SPLIT', -2, 1", 1}, {"'BONUS', NULL, NULL", 0}, {"'SPLIT', 2, 0", 1},
+	} {
+		// The dividend shows that the change has arrived.
+		w.db.Exec(fmt.Sprintf("BEGIN; DELETE FROM corp_action WHERE id = 9; INSERT INTO corp_action VALUES (9, 2, '2023-07-03', %s, NULL);"+
+			"UPDATE corp_action SET cash_amt = %d WHERE id = 8; COMMIT", action.row, i+3))
+		w.screenEquals(fmt.Sprintf("SELECT 'A', 'Alder', 4.5, 1.25, 0 UNION ALL SELECT 'B', 'Birch', 0, %d, %d", i+3, action.marker), "corp_action", figures)
+	}
+	w.shows("corp_action", protocol.FeedOK)
+	w.db.Exec("UPDATE corp_action SET cash_amt = 2 WHERE id = 8; UPDATE corp_action SET ratio_old = 1 WHERE id = 9")
+	w.screenEquals("SELECT 'A', 'Alder', 4.5, 1.25, 0 UNION ALL SELECT 'B', 'Birch', 2, 2, 0", "corp_action", figures)
 }
 
 func TestInitCombinesTheActionsOfOneDay(t *testing.T) { checkActionsOfOneDay(t, postgres) }

@@ -48,7 +48,7 @@ cadence = day
 
 // The keys of the feeds. The regular polls of the actions are an hour apart.
 const (
-	polledActions     = "query = SELECT subject, day, split, kind FROM action\npoll = 1h\nstop-on = kind"
+	polledActions     = "query = SELECT subject, day, split FROM action\npoll = 1h"
 	replicatedActions = "from = action\nignore = kind"
 	polledBars        = "poll = 200ms\nquote-poll = 200ms"
 )
@@ -97,13 +97,14 @@ func (w *world) resumesPrices() {
 func TestPricesStopWithTheirActions(t *testing.T) {
 	t.Parallel()
 	const (
-		unknownKind = "INSERT INTO action VALUES ('c', current_date, NULL, 'scrip')"
-		badRow      = "INSERT INTO action VALUES ('c', 'infinity', 2, NULL)"
+		fragileActions = "query = SELECT subject, day, split FROM action WHERE CAST(kind AS int) IS NULL\npoll = 1h"
+		breaksQuery    = "INSERT INTO action VALUES ('c', current_date, NULL, 'scrip')"
+		badRow         = "INSERT INTO action VALUES ('c', 'infinity', 2, NULL)"
 	)
 	for name, c := range map[string]struct{ barKeys, actionKeys, breaks string }{
-		"replicated after polled":     {"", polledActions, unknownKind},
-		"checksums after polled":      {polledBars, polledActions, unknownKind},
-		"a watermark after polled":    {polledBars + "\nwatermark = version", polledActions, unknownKind},
+		"replicated after polled":     {"", fragileActions, breaksQuery},
+		"checksums after polled":      {polledBars, fragileActions, breaksQuery},
+		"a watermark after polled":    {polledBars + "\nwatermark = version", fragileActions, breaksQuery},
 		"replicated after replicated": {"", replicatedActions + "\nmax-errors = 0", badRow},
 	} {
 		for first, changes := range map[string][]string{"a bar": {halveBar, halveQuote}, "a quote": {halveQuote, halveBar}} {

@@ -35,14 +35,16 @@ func (r *reports) hasEvents() bool {
 	})
 }
 
-// events writes the feed of a table of corporate actions. It has one split and one dividend for
-// each subject and day.
+// events writes the feed of a table of corporate actions. It has one split, one dividend and one
+// marker of other actions for each subject and day.
 type events struct {
 	*reports
 	bars  *section     // It is nil if no table has their prices.
 	kinds *actionKinds // It is nil if all rows are of one kind.
 	terms []*terms
 	cash  *schema.Column // It is nil if no column has dividends.
+
+	ratioRules []query.Expr // These cases of the marker depend on the ratio of a row.
 }
 
 // addEvents completes the section of corporate actions, once the other sections are known.
@@ -57,11 +59,11 @@ func (r *reports) addEvents(p *proposal) {
 		return
 	}
 	others := e.takeCash()
-	var split, dividend, unknown query.Expr
+	var split, dividend query.Expr
 	if e.kinds == nil {
 		split = e.splitOfAll()
 	} else {
-		split, unknown = e.splitByKind()
+		split = e.splitByKind()
 	}
 	if e.cash != nil {
 		dividend = e.inPriceCurrency(e.dividend(), p)
@@ -76,18 +78,21 @@ func (r *reports) addEvents(p *proposal) {
 		return
 	}
 	r.q.GroupBy = r.identity
-	r.set("skip-empty", "true", "an action that is neither a split nor a dividend has no report")
+	r.set("skip-empty", "true", "an action that changes no figure has no report")
 	if dividend.SQL != "" {
 		r.outputAs(query.Format("sum(%s)", dividend), "dividend")
 	}
 	if split.SQL != "" { // SQL has no aggregate for products. The cast removes the error of rounding.
-		r.outputAs(query.Format("CAST(exp(sum(ln(nullif(%s, 0)))) AS decimal(24, 12))", split), "split")
+		r.outputAs(query.Format("CAST(exp(sum(ln(%s))) AS decimal(24, 12))", validRatio(split)), "split")
 	}
 	for _, c := range others {
 		r.outputAs(query.Format("sum(%s)", r.number(c)), c.Name)
 	}
-	if unknown.SQL != "" {
-		r.set(record.StopOnKey, r.outputAs(query.Format("max(%s)", unknown), "unknown_kind"), "a new kind with a ratio may be a split")
+	if e.kinds == nil && split.SQL != "" {
+		e.ratioRules = append(e.ratioRules, query.Format("WHEN %s THEN 1", isOutOfRange(split)))
+	}
+	if marker := e.marker(); marker.SQL != "" {
+		r.outputAs(query.Format("max(%s)", marker), record.UnadjustedAction)
 	}
 }
 
@@ -101,6 +106,9 @@ func (e *events) areCorporate() bool {
 
 // selectRows selects the numbers of a table that has one row for each subject and day.
 func (e *events) selectRows(split, dividend query.Expr) {
+	if marker := e.marker(); marker.SQL != "" {
+		e.outputAs(marker, record.UnadjustedAction)
+	}
 	if dividend.SQL != "" {
 		e.outputAs(dividend, "dividend")
 	}
@@ -159,7 +167,9 @@ func (e *events) splitOfAll() query.Expr {
 		} else if does == paysCash {
 			does = unknownEffect
 		}
-		if does != otherEffect {
+		if does == detachesValue {
+			e.ratioRules = append(e.ratioRules, query.Format("WHEN %s > 0 THEN 1", one.quotient))
+		} else if does != otherEffect {
 			ratio := e.ratioOf("split", does, e.q, one, e.bars)
 			ratios, factors = append(ratios, ratio), append(factors, query.Format("coalesce(nullif(%s, 0), 1)", ratio))
 		}
@@ -173,9 +183,9 @@ func (e *events) splitOfAll() query.Expr {
 	return query.Format("nullif(%s, 1)", query.List(factors, " * "))
 }
 
-// splitByKind returns the ratio of the kinds that change the number of shares, and the kind of a
-// row that has a ratio but is not known. The SQL of both is "" if the table has no ratios.
-func (e *events) splitByKind() (split, unknown query.Expr) {
+// splitByKind returns the ratio of the kinds that change the number of shares. Its SQL is "" if
+// the table has no ratios.
+func (e *events) splitByKind() (split query.Expr) {
 	k, all := e.kinds, e.terms
 	var cases, quotients []query.Expr
 	var known, ignored []string
@@ -183,24 +193,30 @@ func (e *events) splitByKind() (split, unknown query.Expr) {
 		does, rows := effectOf(label), k.rowsOf(e.q, label)
 		t := e.termsOf(does, rows)
 		switch {
-		case does == otherEffect || does == paysCash && (len(e.terms) == 0 || t != nil && isPriceFactor(label, t)):
+		case does.hasNoAmount() || does == paysCash && (len(e.terms) == 0 || t != nil && isPriceFactor(label, t)):
 			known, ignored = append(known, label), append(ignored, label)
 			continue
 		case t == nil:
+			if len(e.terms) > 0 && does == splitsShares { // Nothing shows how to read the ratio of its first row.
+				e.ratioRules = append(e.ratioRules, query.Format("WHEN %s THEN 1", k.in(label)))
+			}
 			continue
 		case does == paysCash:
 			does = unknownEffect
 		}
 		known = append(known, label)
+		if does.changesShares() {
+			e.markBadRatio(label, does, t)
+		}
 		cases = append(cases, query.Format("\n  WHEN %s THEN %s", literalsOf([]string{label}), e.ratioOf(label, does, rows, t, e.bars)))
 		if len(all) == 0 { // One column has both the dividends and the ratios.
 			all = []*terms{t}
 		}
 	}
 	if len(all) == 0 {
-		return split, unknown
+		return split
 	}
-	if ignored = roles.Keep(ignored, func(label string) bool { return effectOf(label) == otherEffect }); len(ignored) > 0 {
+	if ignored = roles.Keep(ignored, func(label string) bool { return effectOf(label).hasNoAmount() }); len(ignored) > 0 {
 		e.note("These values of %s are neither splits nor dividends: %.40q", k.name, ignored)
 	}
 	for _, t := range all {
@@ -214,11 +230,8 @@ func (e *events) splitByKind() (split, unknown query.Expr) {
 	if len(cases) > 0 {
 		split = query.Format("CASE %s%s END", k.text, query.List(cases, ""))
 	}
-	// A ratio of 1 changes nothing, unless it counts the additional shares of a bonus issue. The
-	// list of known kinds must not be empty.
-	known = append(known, "cancelled")
-	return split, query.Format("CASE WHEN %s THEN NULL\n  WHEN %s NOT IN (0, 1)\n  OR %s = 1 AND %s THEN %s END",
-		k.in(known...), quotient, quotient, k.like("bonus"), e.q.Concat(query.Format("'kind '"), k.text))
+	e.markUnknownKinds(known, quotient)
+	return split
 }
 
 // expectedLabels returns the kinds that the table has, and the usual names of the splits that it
@@ -268,7 +281,7 @@ func (e *events) dividend() query.Expr {
 	for _, label := range k.labels {
 		does, rows, amount := effectOf(label), k.rowsOf(e.q, label), cash
 		switch byDefault := onlyDividends || strings.Contains(label, "div"); {
-		case does == otherEffect || does.changesShares():
+		case does.hasNoAmount() || does.changesShares():
 			if amount = query.Format("NULL"); !byDefault {
 				continue
 			}

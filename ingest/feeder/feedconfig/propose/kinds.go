@@ -19,16 +19,24 @@ const (
 	mergesShares // A reverse split always leaves fewer shares.
 	addsShares   // A bonus issue or a stock dividend always leaves more shares.
 	paysCash
-	otherEffect // It is neither a split nor a dividend, whatever its numbers are.
+	detachesValue // A spin-off or a rights issue lowers the price by an amount that its ratio does not give.
+	otherEffect   // It is neither a split nor a dividend, whatever its numbers are.
 )
 
 func (e effect) changesShares() bool { return e >= splitsShares && e <= addsShares }
+
+// hasNoAmount reports whether the numbers of a kind are neither a split nor a dividend.
+func (e effect) hasNoAmount() bool { return e == detachesValue || e == otherEffect }
 
 // effectOf returns the effect that the words of a kind, or of a name, suggest.
 func effectOf(label string) effect {
 	has := func(words colkind.WordSet) bool { return words.In(label) || words.Has(colkind.Plain(label)) }
 	switch {
-	case has(colkind.Words("other-action")) || saysCancelled(label):
+	case has(colkind.Words("formal-action")) || saysCancelled(label):
+		return otherEffect
+	case has(colkind.Words("detaching-action")):
+		return detachesValue
+	case has(colkind.Words("other-action")):
 		return otherEffect
 	case has(colkind.Words("reverse-split")):
 		return mergesShares
@@ -51,7 +59,7 @@ type actionKinds struct {
 	labels []string   // These are the values of text that SQL can quote in every dialect.
 }
 
-// maxKinds bounds the kinds that are examined. A further kind with a ratio stops the feed.
+// maxKinds bounds the kinds that are examined. A further kind with a ratio is marked.
 const maxKinds = 40
 
 // findKinds returns nil if all rows are of one kind. Of several columns, it takes that with the
