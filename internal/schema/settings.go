@@ -64,7 +64,7 @@ var Settings = []Setting{
 	{
 		Key: "overdue", Title: "Overdue after",
 		Help:  "a report is overdue, and no longer current in screens, if it is older than this `span`: 30d, 6m, 2q, 1y or never",
-		None:  "14 days in a daily table, no limit in a table of events, otherwise 550 days",
+		None:  "twice the usual interval of the reports of a subject, and at least 14 days in a daily table, 3 months in a monthly one and otherwise 550 days; no limit in a table of events",
 		value: func(t *protocol.Table) any { return &t.Overdue }, check: protocol.CheckOverdue,
 	},
 	{

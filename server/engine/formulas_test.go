@@ -201,6 +201,7 @@ func TestFormulasThatExpire(t *testing.T) {
 	e.IndexAll()
 	now := time.Unix(305*protocol.SecondsPerDay, 0)
 	e.SetClock(func() time.Time { return now })
+	apply(t, e, &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "px", Overdue: protocol.OverdueNever}}}})
 	apply(t, e, defining("finance", "fresh = px.close within 5d", "above = price - min(price)"))
 	first := func(field string) string { return fmt.Sprint(answerTo(t, e, rankingBy(field)).Column(0)[0]) }
 	if first("fresh") != "199" || first("above") != "199" {

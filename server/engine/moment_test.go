@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -40,14 +41,18 @@ func TestAnAnnouncedSplitLeavesEachStockItsOwnValues(t *testing.T) {
 }
 
 func TestAPastRankingFollowsTheNewestDayOfAnotherTable(t *testing.T) {
-	const subjects, stray = 300, "stray"
+	const subjects = 300
+	strays := make([]string, subjects) // A tie takes the later day.
+	for i := range strays {
+		strays[i] = fmt.Sprint("stray", i)
+	}
 	for name, removal := range map[string]*protocol.Write{
-		"its reports": {Delete: &protocol.Delete{Table: "px", Subjects: []string{stray}}},
-		"the subject": {Remove: &protocol.Remove{Kind: protocol.RemoveSubjects, Subjects: []string{stray}}},
+		"a report":  {Delete: &protocol.Delete{Table: "px", Subjects: strays[:1]}},
+		"a subject": {Remove: &protocol.Remove{Kind: protocol.RemoveSubjects, Subjects: strays[:1]}},
 	} {
 		e := openPriced(t, subjects, engine.Options{NoSync: true})
 		e.IndexAll()
-		for i := range subjects { // With one price for each subject, the table would hold events.
+		for i := range subjects {
 			apply(t, e, pricing(marketKey(i), 299, 1))
 		}
 		q := rankingBy("price")
@@ -61,8 +66,13 @@ func TestAPastRankingFollowsTheNewestDayOfAnotherTable(t *testing.T) {
 			}
 		}
 		expect("at first", false)
-		apply(t, e, pricing(stray, 400, 1))
-		expect("with a stray price", true)
+		for _, stray := range strays[1:] {
+			apply(t, e, pricing(stray, 399, 1))
+			apply(t, e, pricing(stray, 400, 1))
+		}
+		expect("with a minority of newer prices", false)
+		apply(t, e, pricing(strays[0], 400, 1))
+		expect("with as many newer prices", true)
 		apply(t, e, removal)
 		expect("after the removal", false)
 	}

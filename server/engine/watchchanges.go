@@ -111,8 +111,8 @@ func (t *tracker) compare(old, next *model.Root) {
 		for _, n := range numbers {
 			addKeys(written, next, n)
 		}
-		// The newest day decides which other subjects are overdue.
-		written.All = written.All || slices.ContainsFunc(t.days, func(today int64) bool {
+		// The newest day decides which other subjects are overdue. For split tables, see the scope.
+		written.All = written.All || !next.Partial(slot) && slices.ContainsFunc(t.days, func(today int64) bool {
 			moment := presentIn(next, slot, today)
 			return moment.MovesNewestDay(old, next, history, slot, series.TypeChoice{})
 		})
@@ -122,7 +122,7 @@ func (t *tracker) compare(old, next *model.Root) {
 	if next.HasPartial() && old.Applied() != next.Applied() {
 		for _, entry := range t.applying {
 			for _, w := range entry.Writes {
-				t.addForeign(next, history, w)
+				t.addForeign(next, w)
 			}
 		}
 	}
@@ -158,7 +158,7 @@ func tagKinds(rt *model.Root, n uint32) (kinds []string) {
 }
 
 // addForeign records what a write may change on other shards, which no root of this one shows.
-func (t *tracker) addForeign(rt *model.Root, history *series.Reader, w *protocol.Write) {
+func (t *tracker) addForeign(rt *model.Root, w *protocol.Write) {
 	put, removals := w.Put, []protocol.Removal(nil)
 	if w.Feed != nil {
 		put, removals = &w.Feed.Put, w.Feed.Removals
@@ -180,17 +180,9 @@ func (t *tracker) addForeign(rt *model.Root, history *series.Reader, w *protocol
 			addKeys(written, rt, n) // the write's own strings are borrowed
 		}
 	}
-	newest := int64(model.NoDay)
 	for i := range put.Reports {
 		add(put.Reports[i].Subject)
-		newest = max(newest, protocol.DayStart(put.Reports[i].ReportDate))
 	}
-	// The write cannot move the table's newest day if this shard has a report that is as new.
-	written.All = written.All || len(removals) > 0 || slices.ContainsFunc(t.days, func(today int64) bool {
-		moment := presentIn(rt, slot, today)
-		local, err := moment.NewestDay(rt, history, slot, series.TypeChoice{})
-		return err != nil || local < min(newest, today)
-	})
 	for i := range removals {
 		add(removals[i].Subject)
 	}

@@ -48,8 +48,9 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	// subjects can change them.
 	independent, filtered := s.Independent(q), len(q.Only) > 0
 	scope.Shared = scope.Shared || filtered && (!independent || q.TopPerFirst || q.Selection != protocol.Selection{})
-	// The tracker follows the newest days of the default report types only.
-	scope.Shared = scope.Shared || len(q.ReportTypes) > 0 && (reads.NeedsNewestDays() || q.Fresh == "" && len(q.Subjects) == 0)
+	// The tracker follows the newest days only of default report types, and not of split tables.
+	needsNewestDays := reads.NeedsNewestDays() || q.Fresh == "" && len(q.Subjects) == 0 && !filtered
+	scope.Shared = scope.Shared || needsNewestDays && (len(q.ReportTypes) > 0 || rt.AnyPartial(reads.Tables))
 	scope.Separable = q.TopPer == protocol.TopPer{} && (independent || filtered)
 	scope.ComparesSpans = s.ComparesSpans(q)
 	scope.Covers = t.covers(catalog.Zone(slot), q.Topic, q.Subjects)

@@ -1988,7 +1988,7 @@ export interface components {
             local_midnights?: boolean;
             /** @description For table 1: another table that the routes of /data/v1 use for the number 1; absent = table 1 itself */
             rows_table?: string;
-            /** @description A report is overdue, and no longer current in screens, if it is older than this span: 30d, 6m, 2q, 1y or never; absent = 14 days in a daily table, no limit in a table of events, otherwise 550 days */
+            /** @description A report is overdue, and no longer current in screens, if it is older than this span: 30d, 6m, 2q, 1y or never; absent = twice the usual interval of the reports of a subject, and at least 14 days in a daily table, 3 months in a monthly one and otherwise 550 days; no limit in a table of events */
             overdue?: string;
             /** @description True if queries without a date see the reports of a daily table that are dated in the future; absent = false */
             forecasts?: boolean;
@@ -2040,7 +2040,7 @@ export interface components {
             local_midnights?: boolean;
             /** @description For table 1: another table that the routes of /data/v1 use for the number 1; none = table 1 itself */
             rows_table?: string;
-            /** @description A report is overdue, and no longer current in screens, if it is older than this span: 30d, 6m, 2q, 1y or never; none = 14 days in a daily table, no limit in a table of events, otherwise 550 days */
+            /** @description A report is overdue, and no longer current in screens, if it is older than this span: 30d, 6m, 2q, 1y or never; none = twice the usual interval of the reports of a subject, and at least 14 days in a daily table, 3 months in a monthly one and otherwise 550 days; no limit in a table of events */
             overdue?: string;
             /** @description True if queries without a date see the reports of a daily table that are dated in the future */
             forecasts?: boolean;

@@ -272,6 +272,10 @@ func (d *derivedColumn) addInputs(il *instructionList) {
 			d.inputs.Tables = appendNew(d.inputs.Tables, in.place.Table)
 			d.inputs.Dated = d.inputs.Dated || in.place.Within.N > 0
 			d.inputs.addAge(in.place.Age)
+			if age := in.place.Age; age.Limited && age.Own != NoTable {
+				// The age also counts from the subject's current report in that table.
+				d.inputs.Tables = appendNew(d.inputs.Tables, age.Own)
+			}
 		case codeWindow:
 			d.addWindowInputs(in.window)
 		}

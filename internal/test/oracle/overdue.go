@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -27,6 +28,13 @@ var MistakesAsOf = []string{
 	"age counts from the query's date",
 	"a later report is the newest day",
 	"no table holds events",
+	"quotes of one day are events",
+	"one subject makes the newest day",
+	"a tie takes the earlier day",
+	"a subject's rhythm is ignored",
+	"the last interval is the usual one",
+	"a monthly report is overdue after 550 days",
+	"a subject's own day is ignored",
 	"delisted subjects stay",
 	"an initial status counts in the past",
 	"named subjects leave too",
@@ -45,7 +53,7 @@ func (m *Model) holdsEvents(t *protocol.Table) bool {
 	if t.Cadence != protocol.CadenceDay || t.Overdue != "" && t.Overdue != "never" || m.mistakes("no table holds events") {
 		return false
 	}
-	subjects, regular := 0, 0
+	subjects, regular, lone := 0, 0, map[int]int{}
 	for key, of := range m.series {
 		if key.table != t.Number {
 			continue
@@ -57,6 +65,14 @@ func (m *Model) holdsEvents(t *protocol.Table) bool {
 		subjects++
 		if newest > oldest && newest-oldest <= 8*(len(of.reports)-1) {
 			regular++
+		}
+		if len(of.reports) == 1 {
+			lone[newest]++
+		}
+	}
+	for _, sharing := range lone {
+		if sharing > 1 && 2*sharing > subjects && !m.mistakes("quotes of one day are events") {
+			return false
 		}
 	}
 	return 2*regular < subjects
@@ -87,7 +103,7 @@ func (s *screened) holdsEvents(table string) bool {
 }
 
 // firstTimely is screen.World.FirstTimely.
-func (s *screened) firstTimely(table string, from int) int {
+func (s *screened) firstTimely(table string, from int, history []*screen.Report) int {
 	t := s.tableOf(table)
 	limit := t.Overdue
 	if s.model.mistakes("the setting overdue is ignored") {
@@ -97,51 +113,98 @@ func (s *screened) firstTimely(table string, from int) int {
 	case from == noDay, limit == "never", s.holdsEvents(table):
 		return noDay
 	case limit != "":
-	case t.Cadence != protocol.CadenceDay:
-		limit = "550d"
-	case s.model.mistakes("a daily report is overdue after 13 days"):
+		first, _ := screen.DayBefore(from, limit)
+		return first
+	case t.Cadence == protocol.CadenceDay && s.model.mistakes("a daily report is overdue after 13 days"):
 		limit = "13d"
-	default:
+	case t.Cadence == protocol.CadenceDay:
 		limit = "14d"
+	case t.Cadence.Monthly() && !s.model.mistakes("a monthly report is overdue after 550 days"):
+		limit = "3m"
+	default:
+		limit = "550d"
 	}
 	first, _ := screen.DayBefore(from, limit)
-	return first
+	return min(first, from-2*s.usualInterval(history))
+}
+
+// usualInterval returns the usual number of days between some reports, which are newest first.
+func (s *screened) usualInterval(history []*screen.Report) int {
+	var intervals []int
+	for i := 1; i < len(history) && len(intervals) < 3; i++ {
+		if days := history[i-1].Day - history[i].Day; days > 0 {
+			intervals = append(intervals, days)
+		}
+	}
+	if len(intervals) == 0 || s.model.mistakes("a subject's rhythm is ignored") {
+		return 0
+	}
+	if s.model.mistakes("the last interval is the usual one") {
+		intervals = intervals[:1]
+	}
+	slices.Sort(intervals)
+	return min(intervals[(len(intervals)-1)/2], 366)
+}
+
+// lastDayOf returns the day of a subject's newest report that is not dated after the query's date,
+// or noDay. The start of a ranking's range does not hide that report.
+func (s *screened) lastDayOf(t *protocol.Table, key string) int {
+	unbounded := *s
+	unbounded.span.From = protocol.Instant{}
+	for _, r := range unbounded.visible(t, s.knownReports(t, s.model.reportsOf(t, key), protocol.Instant{})) {
+		if day := dayNumber(r.ReportDate); day <= s.world.Day || s.model.mistakes("a later report is the newest day") {
+			return day
+		}
+	}
+	return noDay
 }
 
 // newestDay returns the newest day of a table, or noDay if it has none.
 func (s *screened) newestDay(table string) int {
 	t := s.tableOf(table)
 	ages := s.agesOf(t)
-	if ages.newest == nil {
-		ages.newest = new(noDay)
-		for key := range s.model.subjects {
-			for _, r := range s.visible(t, s.knownReports(t, s.model.reportsOf(t, key), protocol.Instant{})) {
-				if day := dayNumber(r.ReportDate); day <= s.world.Day || s.model.mistakes("a later report is the newest day") {
-					*ages.newest = max(*ages.newest, day)
-				}
-			}
+	if ages.newest != nil {
+		return *ages.newest
+	}
+	subjects := map[int]int{}
+	for key := range s.model.subjects {
+		if day := s.lastDayOf(t, key); day != noDay && !s.holdsEvents(table) {
+			subjects[day]++
 		}
 	}
-	return *ages.newest
+	newest := noDay
+	for _, day := range slices.Sorted(maps.Keys(subjects)) {
+		winsTie := subjects[day] == subjects[newest] && !s.model.mistakes("a tie takes the earlier day")
+		if subjects[day] > subjects[newest] || winsTie || s.model.mistakes("one subject makes the newest day") {
+			newest = day
+		}
+	}
+	ages.newest = &newest
+	return newest
 }
 
 // agesFrom is screen.World.AgesFrom.
-func (s *screened) agesFrom(table string) int {
+func (s *screened) agesFrom(table string, of *screen.Subject) int {
 	if s.step.until.Given || s.purpose == OfRow || s.model.mistakes("age counts from the query's date") {
 		return s.world.Day
 	}
-	return max(s.newestDay(table), s.newestDay(""))
+	from := max(s.newestDay(table), s.newestDay(""))
+	if of != nil && !s.model.mistakes("a subject's own day is ignored") {
+		from = max(from, s.lastDayOf(s.table, of.Texts["subject"]))
+	}
+	return from
 }
 
 // firstFreshDay returns the oldest day of a current report with which a subject stays in the
 // universe.
-func (s *screened) firstFreshDay(key string) int {
+func (s *screened) firstFreshDay(of *screen.Subject) int {
+	key := of.Texts["subject"]
 	first, hasSpan := screen.DayBefore(s.world.Day, s.q.Fresh)
 	if !hasSpan {
 		if s.keepsRow(key) || s.model.mistakes("overdue subjects stay") {
 			return noDay
 		}
-		first = s.firstTimely("", s.agesFrom(""))
+		first = s.firstTimely("", s.agesFrom("", nil), of.History("", screen.Uncut))
 	}
 	if s.step.period.until.Given {
 		first = min(first, s.step.period.first)

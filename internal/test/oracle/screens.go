@@ -225,7 +225,7 @@ func (s *screened) knows(name *screen.Name) bool {
 func (s *screened) narrow() {
 	s.excluded = map[*screen.Subject]exclusion{}
 	tooOld := func(of *screen.Subject) (*screen.Expression, bool) {
-		first := s.firstFreshDay(of.Texts["subject"])
+		first := s.firstFreshDay(of)
 		return screen.ReportedSince(first), of.History("", screen.Uncut)[0].Day < first
 	}
 	if s.q.Fresh == "" {

@@ -97,19 +97,25 @@ func (m *market) announce() {
 	m.changedDay = day
 }
 
-// addStray adds a subject with a single report, which may be so new that the reports of all other
-// subjects are overdue. There are three ways to get rid of that report.
+// addStray adds a report that may be far newer than all others, to a new subject or to most of the
+// subjects. The reports of the rest are then overdue. There are several ways to get rid of it.
 func (m *market) addStray() {
 	table, keys := oneOf(m.rnd, "px", "px", "px", "finance", "finance", "fx"), []string{m.newKey()}
 	m.changedDay = m.today.Load() + oneOf[int64](m.rnd, -1, 20, farAhead, farAhead)
-	m.write(&protocol.Put{Table: table, Reports: []protocol.Report{
-		{Subject: keys[0], ReportDate: startOf(m.changedDay), Values: []float64{m.number()}},
-	}})
 	m.undo = oneOf[protocol.WriteMessage](m.rnd,
 		&protocol.Remove{Kind: protocol.RemoveSubjects, Subjects: keys},
 		&protocol.Remove{Kind: protocol.RemoveReports, Table: table, Subjects: keys},
 		&protocol.Delete{Table: table, Subjects: keys},
 	)
+	if m.rnd.IntN(2) == 0 {
+		keys = m.keys[len(m.keys)/3:]
+		m.undo = &protocol.Remove{Kind: protocol.RemoveReports, Table: table, Range: protocol.Range{From: protocol.At(startOf(m.changedDay))}}
+	}
+	put := &protocol.Put{Table: table}
+	for _, key := range keys {
+		put.Reports = append(put.Reports, protocol.Report{Subject: key, ReportDate: startOf(m.changedDay), Values: []float64{m.number()}})
+	}
+	m.write(put)
 }
 
 // quoteEarly writes today's prices of some subjects, which the others do not have yet.

@@ -24,6 +24,8 @@ type market struct {
 	// zoned is set if the prices have a market zone. Their dates then have no times, which only a
 	// target with a node's conversion could store; CheckZones covers those.
 	zoned bool
+	// paysOnce is set if each subject begins with a single dividend.
+	paysOnce bool
 }
 
 const oneDay = protocol.SecondsPerDay
@@ -61,6 +63,7 @@ func marketTables() []protocol.Table {
 // are in different chunks of whatever an engine keeps per subject.
 func (m *market) setup(idle int) []*protocol.Write {
 	writes := []*protocol.Write{{Tables: &protocol.PutTables{Tables: marketTables()}}, m.settings(), m.zones(), m.ageSettings()}
+	m.paysOnce = m.oneIn(6)
 	subjects := &protocol.PutSubjects{}
 	puts := map[string]*protocol.Put{}
 	for _, t := range marketTables() {
@@ -84,7 +87,11 @@ func (m *market) setup(idle int) []*protocol.Write {
 			subjects.Subjects = append(subjects.Subjects, m.statusChange(key))
 		}
 		m.filings(key, yearEnd, puts["finance"], puts["balance"])
-		m.prices(key, i == 0, puts["px"], puts["funds"])
+		if i > 1 && m.oneIn(5) {
+			m.slowPrices(key, puts["px"])
+		} else {
+			m.prices(key, i == 0, puts["px"], puts["funds"])
+		}
 		m.months(key, puts["macro"])
 		m.dividends(key, i == 0, puts["div"])
 		if m.oneIn(8) {
@@ -272,7 +279,7 @@ func (m *market) versions(r protocol.Report) (all []protocol.Report) {
 }
 
 func (m *market) months(key string, macro *protocol.Put) {
-	for month := 12; month <= 37; month++ {
+	for month, last := 12, among(m, 37, 37, 37, 37, 34, 30); month <= last; month++ {
 		if m.oneIn(15) {
 			continue
 		}

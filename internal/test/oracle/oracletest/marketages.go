@@ -58,9 +58,14 @@ func (m *market) statusChange(key string) protocol.SubjectUpdate {
 }
 
 // dividends adds a few reports a year. Some subjects pay about every eighth day, which is the limit
-// of reporting regularly, and some never pay.
+// of reporting regularly, and some never pay. In some markets, each subject has a single report.
 func (m *market) dividends(key string, pays bool, div *protocol.Put) {
 	if !pays && m.oneIn(4) {
+		return
+	}
+	if m.paysOnce {
+		date := m.last - among[int64](m, 3, 3, 3, 100)*oneDay
+		div.Reports = append(div.Reports, protocol.Report{Subject: key, ReportDate: date, Values: []float64{m.amount()}})
 		return
 	}
 	gap := among[int64](m, 91, 91, 91, 30, 9, 8) * oneDay
@@ -83,10 +88,11 @@ func (m *market) futureReport(key string) protocol.Report {
 func (m *market) changeOfAge() *protocol.Write {
 	key, p := among(m, m.keys...), &protocol.Put{Table: "px"}
 	switch m.rnd.IntN(8) {
-	case 0, 1: // Some subjects trade again after a pause, which makes the others overdue.
-		m.last += among[int64](m, 3, 13, 14, 15) * oneDay
+	case 0, 1: // Some subjects trade again after a pause. If they are many, the others are overdue.
+		m.last += among[int64](m, 3, 13, 14, 15, 15) * oneDay
+		few := m.oneIn(2)
 		for i, key := range m.keys {
-			if i == 0 || !m.oneIn(3) {
+			if i == 0 || m.oneIn(3) == few {
 				p.Reports = append(p.Reports, m.quote(key, m.last, 20+m.rnd.Float64()*80, true))
 			}
 		}
@@ -107,4 +113,16 @@ func (m *market) changeOfAge() *protocol.Write {
 		return &protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{m.statusChange(key)}}}
 	}
 	return &protocol.Write{Put: p}
+}
+
+// slowPrices adds the prices of a subject that is valued every few weeks, and may have stopped. Its
+// last interval may be unusual.
+func (m *market) slowPrices(key string, px *protocol.Put) {
+	date := m.last - among[int64](m, 0, 15, 20, 25, 45, 70)*oneDay
+	interval := among[int64](m, 8, 10, 30)
+	gap := among(m, interval, 1, 40)
+	for range among(m, 1, 2, 3, 14) {
+		px.Reports = append(px.Reports, m.quote(key, date, 20+m.rnd.Float64()*80, false))
+		date, gap = date-gap*oneDay, interval
+	}
 }

@@ -4,16 +4,21 @@ import "slices"
 
 // This file applies the limits of age to values (docs/reference/as-of.md, Overdue values).
 
-// overdue reports whether the current report of a table, which r reads by entering it, is too old.
-func (r row) overdue(table string, current *Report) bool {
-	if table == "" || r.anyAge || r.world.FirstTimely == nil {
+// overdue reports whether the current report of the row there, at which r enters a table, is too
+// old.
+func (r row) overdue(there row) bool {
+	if there.table == "" || r.anyAge || r.world.FirstTimely == nil {
 		return false
 	}
 	from := r.day
-	if !r.atStep {
-		from = r.world.AgesFrom(table)
+	switch {
+	case r.atStep:
+	case r.stepped:
+		from = r.world.AgesFrom(there.table, nil)
+	default:
+		from = r.world.AgesFrom(there.table, r.subject)
 	}
-	return current.Day < r.world.FirstTimely(table, from)
+	return there.report.Day < r.world.FirstTimely(there.table, from, there.history)
 }
 
 // readsOverdue reports whether a name of an indicator is missing because its report, that of the
@@ -22,7 +27,7 @@ func (r row) readsOverdue(name *term, there row) bool {
 	if name.span.n > 0 && r.mistake != "within does not lift the limit" || r.mistake == "overdue values are read" {
 		return false
 	}
-	return there.table != r.table && r.overdue(there.table, there.report)
+	return there.table != r.table && r.overdue(there)
 }
 
 // startsOverdue reports whether a function over time is missing because its step 0, zero, is
@@ -34,7 +39,7 @@ func (r row) startsOverdue(t *term, zero row) bool {
 	lifts := func(name *term) bool {
 		return name.what == "name" && name.span.n > 0 && r.world.table(name.table) == zero.table
 	}
-	return !r.world.has(t, lifts) && r.overdue(zero.table, zero.report)
+	return !r.world.has(t, lifts) && r.overdue(zero)
 }
 
 // markEvents makes each window of weeks, months, quarters or years over a table of events a window

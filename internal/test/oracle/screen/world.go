@@ -27,11 +27,12 @@ type World struct {
 	OnDay func(Step) *World
 	// LastDay returns the day of the newest report that any subject has in a table.
 	LastDay func(table string) int
-	// FirstTimely returns the oldest report day that is not overdue in a table, if ages count from
-	// a day. If it is nil, no report is overdue.
-	FirstTimely func(table string, from int) int
-	// AgesFrom returns the day from which the ages in a table count outside functions over time.
-	AgesFrom func(table string) int
+	// FirstTimely returns the oldest report day that is not overdue for a subject with a history in
+	// a table, if ages count from a day. If it is nil, no report is overdue.
+	FirstTimely func(table string, from int, history []*Report) int
+	// AgesFrom returns the day from which the ages of a subject count outside functions over time.
+	// The subject is nil inside of().
+	AgesFrom func(table string, of *Subject) int
 	// HoldsEvents reports whether a table is one of events. If it is nil, no table is.
 	HoldsEvents func(table string) bool
 	// InFormula is true if the expressions are those of stored formulas.

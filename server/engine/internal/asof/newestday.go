@@ -8,8 +8,8 @@ import (
 // The age of a report counts from its table's newest day. A write to any subject can move that day,
 // and so change the values of all other subjects.
 
-// DaySearch returns the search for a table's newest day: the day of the newest report that passes a
-// filter, and is dated neither after the time to nor after the query's day.
+// DaySearch returns the search for a table's newest day, among the reports that pass a filter, and
+// are dated neither after the time to nor after the query's day.
 func (m *Moment) DaySearch(rt *model.Root, history *series.Reader, slot int, f *series.Filter, to int64) model.DaySearch {
 	return model.DaySearch{Root: rt, History: history, Slot: slot, Filter: f, To: min(to, endOfDay(m.day))}
 }
@@ -19,9 +19,8 @@ func (m *Moment) DaySearch(rt *model.Root, history *series.Reader, slot int, f *
 // another newest day than the same table has in a formula.
 func (m *Moment) DayFollowsEnd() bool { return endOfDay(m.day) > m.until }
 
-// NewestDay returns the first second of a table's newest day among this node's subjects. The zero
-// TypeChoice stands for the table's default report types.
-func (m *Moment) NewestDay(rt *model.Root, history *series.Reader, slot int, types series.TypeChoice) (int64, error) {
+// newestDay returns the first second of a table's newest day among this node's subjects.
+func (m *Moment) newestDay(rt *model.Root, history *series.Reader, slot int, types series.TypeChoice) (int64, error) {
 	limits, err := m.In(rt, slot)
 	if err != nil {
 		return model.NoDay, err
@@ -32,17 +31,21 @@ func (m *Moment) NewestDay(rt *model.Root, history *series.Reader, slot int, typ
 	return search.Find()
 }
 
-// MovesNewestDay reports whether a table's NewestDay may differ between a root and a later root
-// with the same catalog. It is true if history that cannot be read would decide.
+// MovesNewestDay reports whether the changes of this node's subjects between a root and a later
+// root with the same catalog may move a table's newest day. It is true if other shards, or history
+// that cannot be read, would decide. The zero TypeChoice stands for the default report types.
 func (m *Moment) MovesNewestDay(from, to *model.Root, history *series.Reader, slot int, types series.TypeChoice) bool {
-	if from.Table(slot).SameReports(to.Table(slot)) {
+	if from.Table(slot).SameReports(to.Table(slot)) || to.Catalog().HoldsEvents(slot) && !to.Partial(slot) {
 		return false
 	}
 	slots, last := []int{slot}, m.LastReportDate()
 	if from.UniverseVersion(slots, last) == to.UniverseVersion(slots, last) {
 		return false
 	}
-	before, errBefore := m.NewestDay(from, history, slot, types)
-	after, errAfter := m.NewestDay(to, history, slot, types)
+	if to.Partial(slot) {
+		return true
+	}
+	before, errBefore := m.newestDay(from, history, slot, types)
+	after, errAfter := m.newestDay(to, history, slot, types)
 	return before != after || errBefore != nil || errAfter != nil
 }

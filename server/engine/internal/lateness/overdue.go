@@ -50,7 +50,7 @@ func (t *table) judgeAge(rt *model.Root, now int64, others [][]Finding) (_ proto
 	}
 	catalog, found := rt.Catalog(), t.inspectAge(rt, now)
 	today := catalog.Today(t.slot, now, nil) / protocol.SecondsPerDay
-	firstCurrent := catalog.AgeLimit(t.slot).Start(today) * protocol.SecondsPerDay
+	firstCurrent := catalog.AgeLimit(t.slot).Least.Start(today) * protocol.SecondsPerDay
 	if found.Reported < firstCurrent && rt.Partial(t.slot) && !found.merge(others) {
 		return protocol.Staleness{}, false
 	}

@@ -67,7 +67,7 @@ func (r *Root) WithBorrowed(reader *series.Reader, b Borrowed, rows []protocol.R
 		return nil, err
 	}
 	table := *r.tables[b.Slot]
-	table.calendar = table.calendar.with(b.Subject, reader.Open(b.Series), nil)
+	table.calendar = table.calendar.with(reader.Open(b.Series), nil)
 	with.tables = slices.Clone(r.tables)
 	with.tables[b.Slot], with.borrowed = &table, append(slices.Clip(r.borrowed), b)
 	return &with, nil

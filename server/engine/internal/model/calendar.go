@@ -31,6 +31,8 @@ type traits struct {
 	undated   bool // A report has no declare date.
 	declared  bool // A report has a declare date.
 	timed     bool // A report is known from a time other than midnight.
+	// timedDates is set if a report is dated at a time other than midnight.
+	timedDates bool
 }
 
 // maxDates is the greatest number of report dates that a calendar lists.
@@ -38,7 +40,7 @@ const maxDates = 4096
 
 // with returns the calendar with the reports of a subject's series. It has those of old, an earlier
 // version of the series or nil, already.
-func (c *calendar) with(number uint32, s series.Cursor, old *series.Series) *calendar {
+func (c *calendar) with(s series.Cursor, old *series.Series) *calendar {
 	if c == nil {
 		c = &calendar{known: series.Earliest}
 	}
@@ -48,12 +50,13 @@ func (c *calendar) with(number uint32, s series.Cursor, old *series.Series) *cal
 	// These are the indexes of the previous report's date and day.
 	dateIndex, dayIndex := len(c.dates), len(c.days.list)
 	s.EachAdded(old, func(r series.Report) {
-		day := reportDay{start: protocol.DayStart(r.Date), known: r.KnownFrom(), witness: number}
+		day := reportDay{start: protocol.DayStart(r.Date), known: r.KnownFrom()}
 		known = max(known, day.known)
 		has.firstCopy = has.firstCopy || r.Date == FirstCopyDate
 		has.undated = has.undated || r.Declare == series.NoDate
 		has.declared = has.declared || r.Declare != series.NoDate
 		has.timed = has.timed || day.known%protocol.SecondsPerDay != 0
+		has.timedDates = has.timedDates || r.Date != day.start
 		if !c.days.covers(day, &dayIndex) {
 			newDays = append(newDays, day)
 		}

@@ -28,10 +28,10 @@ func TestCalendarNarrowsARangeToTheSameReports(t *testing.T) {
 		half := rapid.IntRange(0, len(reports)).Draw(t, "half")
 		var c *calendar
 		for _, r := range reports[:half] {
-			c = c.with(0, seriesOf(r), nil)
+			c = c.with(seriesOf(r), nil)
 		}
 		if half < len(reports) {
-			c = c.with(0, seriesOf(reports[half:]...), nil)
+			c = c.with(seriesOf(reports[half:]...), nil)
 		}
 		from, to := rapid.Int64Range(-8, 23).Draw(t, "from"), rapid.Int64Range(-8, 23).Draw(t, "to")
 		first, last, some := c.narrow(from, to)
@@ -54,12 +54,12 @@ func TestCalendarNarrowsARangeToTheSameReports(t *testing.T) {
 func TestCalendarOfTooManyDatesNarrowsNothing(t *testing.T) {
 	var c *calendar
 	for i := range int64(maxDates) {
-		c = c.with(0, seriesOf(series.Report{Date: i * 2, Declare: series.NoDate}), nil)
+		c = c.with(seriesOf(series.Report{Date: i * 2, Declare: series.NoDate}), nil)
 	}
 	if first, last, _ := c.narrow(3, 9); first != 4 || last != 8 {
 		t.Errorf("narrowed to %d and %d, want 4 and 8", first, last)
 	}
-	c = c.with(0, seriesOf(series.Report{Date: 3, Declare: series.NoDate}, series.Report{Date: 5, Declare: series.NoDate}), nil)
+	c = c.with(seriesOf(series.Report{Date: 3, Declare: series.NoDate}, series.Report{Date: 5, Declare: series.NoDate}), nil)
 	if first, last, some := c.narrow(3, 9); first != 3 || last != 9 || !some {
 		t.Errorf("narrowed to %d and %d (%v), want 3 and 9", first, last, some)
 	}

@@ -6,21 +6,16 @@ import (
 	"sort"
 	"sync/atomic"
 
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// The age of a report counts from its table's newest day (docs/reference/as-of.md), which nearly
-// every screen therefore needs. This file finds that day, usually by reading a single subject.
+// This file lists the days on which a table has reports.
 
 // reportDay is a day on which a table has, or had, reports.
 type reportDay struct {
 	// start is the first second of the day, and known is the earliest time from which one of its
 	// reports was known.
 	start, known int64
-	// witness is the subject that had that report. It is only a hint, since the report may have
-	// been deleted.
-	witness uint32
 }
 
 // reportDays is an immutable list that ascends by day.
@@ -75,90 +70,17 @@ func sortDays(days []reportDay) []reportDay {
 	return slices.CompactFunc(days, func(a, b reportDay) bool { return a.start == b.start })
 }
 
-// NoDay is the newest day of a table without a visible report. It is before every report.
-const NoDay = protocol.MinTime - protocol.SecondsPerDay
-
-// DaySearch finds the newest day of a table: the first second of the day of the newest report that
-// passes Filter and is dated by To, among this node's subjects.
-type DaySearch struct {
-	Root    *Root
-	History *series.Reader
-	Slot    int
-	Filter  *series.Filter
-	To      int64
-}
-
-// Guess returns an upper bound of the newest day, and whether the bound is exact. It reads at most
-// one subject.
-func (d *DaySearch) Guess() (day int64, exact bool, err error) {
-	listed := d.Root.Table(d.Slot).lastListed(d.Filter, d.To)
-	if listed.start == NoDay {
-		return NoDay, true, nil
-	}
-	date, err := d.newestOf(listed.witness, listed.start)
-	return listed.start, date >= listed.start, err
-}
-
-// lastListed returns the last day up to a time on which a report may pass a filter.
-func (t *Table) lastListed(f *series.Filter, to int64) reportDay {
+// LastVisibleDay returns the first second of a day after which no report up to a time passes a
+// filter, or NoDay. It reads no subject.
+func (t *Table) LastVisibleDay(f *series.Filter, to int64) int64 {
 	if c := t.calendar; c != nil && !f.NoTypes {
 		for _, listed := range slices.Backward(c.days.list[:c.days.upTo(to)]) {
 			if !f.HasKnown || listed.known <= f.Known {
-				return listed
+				return listed.start
 			}
 		}
 	}
-	return reportDay{start: NoDay}
-}
-
-// LastVisibleDay returns the first second of a day after which no report up to a time passes a
-// filter. It reads no subject.
-func (t *Table) LastVisibleDay(f *series.Filter, to int64) int64 { return t.lastListed(f, to).start }
-
-// Scan returns the newest day, given an upper bound. It may read every subject.
-func (d *DaySearch) Scan(bound int64) (day int64, err error) {
-	day = NoDay
-	for n := range uint32(d.Root.Table(d.Slot).ChunkCount() * ChunkRows) {
-		date, err := d.newestOf(n, day+protocol.SecondsPerDay)
-		if err != nil {
-			return NoDay, err
-		}
-		day = max(day, protocol.DayStart(date))
-		if day >= bound {
-			break
-		}
-	}
-	return day, nil
-}
-
-// Find returns the newest day.
-func (d *DaySearch) Find() (int64, error) {
-	day, exact, err := d.Guess()
-	if exact || err != nil {
-		return day, err
-	}
-	return d.Scan(day)
-}
-
-// newestOf returns the date of a subject's newest visible report from a date on, or NoDay.
-func (d *DaySearch) newestOf(number uint32, from int64) (int64, error) {
-	summary := d.Root.Table(d.Slot).Summary(number)
-	if summary.Reports == 0 || summary.Newest.Date < from {
-		return NoDay, nil
-	}
-	if summary.Newest.Date <= d.To && d.Filter.Passes(summary.Newest) {
-		return summary.Newest.Date, nil
-	}
-	cursor, err := d.Root.OpenSeries(d.History, d.Slot, number)
-	if err != nil || !cursor.Exists() {
-		return NoDay, err
-	}
-	defer cursor.Release()
-	date := int64(NoDay)
-	if position := cursor.Newest(d.Filter, from, d.To); position >= 0 {
-		date = cursor.Date(position)
-	}
-	return date, d.History.Err()
+	return NoDay
 }
 
 // SameReports reports whether a later version of the table has the same reports, apart from the

@@ -244,9 +244,8 @@ func (c *Catalog) TableOf(own int, name string) (_ expr.Table, ok bool) {
 		}
 	}
 	cadence := c.tables[own].Cadence
-	_, expires := c.OverdueAfter(own)
 	return expr.Table{Slot: own, Monthly: cadence.Monthly(), Daily: cadence == protocol.CadenceDay,
-		Expires: expires, Events: c.HoldsEvents(own), MixedSpans: c.hasMixedSpans(own)}, true
+		Expires: c.Expires(own), Events: c.HoldsEvents(own), MixedSpans: c.hasMixedSpans(own)}, true
 }
 
 // Operand describes an indicator or a formula to an expression.

@@ -19,11 +19,49 @@ import (
 // of its catalog, which outdates programs, formulas and watches as any change of the catalog does.
 // A catalog that a write checks has no verdicts, so all nodes accept the same writes.
 
-// These are the default limits of age, in days.
+// A subject is overdue once it has missed its own next report, but never before the least limit of
+// its table's cadence.
 const (
-	overdueDaily    = 14
-	overduePeriodic = 550
+	// overdueDaily is in days, and exceeds the longest holiday of a market.
+	overdueDaily = 14
+	// overdueMonthly is in months.
+	overdueMonthly = 3
+	// overdueQuarterly is in days. An annual report is over 400 days old when the next one appears.
+	overdueQuarterly = 550
+
+	// missedIntervals is the number of usual intervals after which a subject has missed a report.
+	missedIntervals = 2
+	// MaxInterval is the longest usual interval that counts, in days.
+	MaxInterval = 366
 )
+
+// AgeLimit says from which age the reports of a table are overdue.
+type AgeLimit struct {
+	// Least is the limit of a subject that reports often.
+	Least expr.Span
+	// Fixed is set if all subjects have that limit, because the table has the setting "overdue".
+	Fixed bool
+}
+
+// FirstDay returns the earliest day of a report that is not overdue, if ages count from a day.
+// interval is the usual number of days between the subject's reports.
+func (a AgeLimit) FirstDay(from, interval int64) int64 {
+	if from < protocol.MinTime/protocol.SecondsPerDay {
+		return from
+	}
+	first := a.Least.Start(from)
+	if a.Fixed {
+		return first
+	}
+	return min(first, from-missedIntervals*min(interval, MaxInterval))
+}
+
+// EndsWeekly reports whether a subject's newest reports are regular and at most a week apart, so
+// that it has the least limit of age. It may be false although that is so.
+func (t *Table) EndsWeekly(number uint32) bool {
+	c, row := t.ChunkOf(number)
+	return c != nil && c.weekly.Has(row)
+}
 
 // maxRegularGap is the largest average number of days between the reports of a subject that reports
 // regularly. It admits weekly data with a few gaps.
@@ -39,15 +77,26 @@ func reportsRegularly(s series.Cursor) bool {
 	return days > 0 && days <= maxRegularGap*int64(gaps)
 }
 
-// Census counts the subjects that have reports in a table, and those of them that report regularly.
-// The counts of several shards add up.
-type Census struct{ Subjects, Regular int }
+// Census counts the subjects that have reports in a table.
+type Census struct {
+	// Subjects and Regular add up over shards. Regular counts those that report regularly.
+	Subjects, Regular int
+	// Lone is the greatest number of subjects whose only report is of the same day.
+	Lone int
+}
 
 // Irregularity is positive if fewer than half of the subjects report regularly. It adds up too.
 func (c Census) Irregularity() int { return c.Subjects - 2*c.Regular }
 
+// ShowsQuotes reports whether most subjects have only a report of the same day, as in a file of the
+// latest quotes.
+func (c Census) ShowsQuotes() bool { return c.Lone > 1 && 2*c.Lone > c.Subjects }
+
 // Census returns the counts of this node's subjects.
-func (t *Table) Census() Census { return Census{Subjects: t.series, Regular: t.regular} }
+func (t *Table) Census() Census {
+	_, lone := t.LoneLeader()
+	return Census{Subjects: t.series, Regular: t.regular, Lone: lone}
+}
 
 // HoldsEvents reports whether the table in a slot is a daily table of rare events.
 func (c *Catalog) HoldsEvents(slot int) bool { return slices.Contains(c.events, slot) }
@@ -58,25 +107,25 @@ func (c *Catalog) MayHoldEvents(slot int) bool {
 	return t.Cadence == protocol.CadenceDay && (t.Overdue == "" || t.Overdue == protocol.OverdueNever)
 }
 
-// OverdueAfter returns the age beyond which the reports of a table are overdue, if there is a
-// limit.
-func (c *Catalog) OverdueAfter(slot int) (age expr.Span, limited bool) {
-	if c.tables[slot].Overdue == protocol.OverdueNever || c.HoldsEvents(slot) {
-		return age, false
-	}
-	return c.AgeLimit(slot), true
+// Expires reports whether the reports of a table can become overdue.
+func (c *Catalog) Expires(slot int) bool {
+	return c.tables[slot].Overdue != protocol.OverdueNever && !c.HoldsEvents(slot)
 }
 
-// AgeLimit is OverdueAfter for a table that is known to have a limit.
-func (c *Catalog) AgeLimit(slot int) (age expr.Span) {
+// AgeLimit returns the limit of a table for which Expires is true.
+func (c *Catalog) AgeLimit(slot int) (limit AgeLimit) {
 	switch t := c.tables[slot]; {
 	case t.Overdue != "":
-		age.N, age.Unit, _ = timespan.ParseAge(t.Overdue) // The write has checked it.
-		return age
+		limit.Least.N, limit.Least.Unit, _ = timespan.ParseAge(t.Overdue) // The write has checked it.
+		limit.Fixed = true
 	case t.Cadence == protocol.CadenceDay:
-		return expr.Span{N: overdueDaily, Unit: 'd'}
+		limit.Least = expr.Span{N: overdueDaily, Unit: 'd'}
+	case t.Cadence.Monthly():
+		limit.Least = expr.Span{N: overdueMonthly, Unit: 'm'}
+	default:
+		limit.Least = expr.Span{N: overdueQuarterly, Unit: 'd'}
 	}
-	return expr.Span{N: overduePeriodic, Unit: 'd'}
+	return limit
 }
 
 // Edition identifies the catalog together with its verdicts, for the keys of caches.
@@ -89,7 +138,10 @@ func (c *Catalog) judged(census func(slot int) Census) *Catalog {
 	var buffer [8]int
 	events := buffer[:0]
 	for slot := range c.tables {
-		if c.MayHoldEvents(slot) && census(slot).Irregularity() > 0 {
+		if !c.MayHoldEvents(slot) {
+			continue
+		}
+		if counts := census(slot); counts.Irregularity() > 0 && !counts.ShowsQuotes() {
 			events = append(events, slot)
 		}
 	}

@@ -22,6 +22,8 @@ type records struct {
 	origins chunkOrigins
 	// regular marks the subjects for which reportsRegularly holds.
 	regular expr.Bits
+	// weekly marks subjects whose newest reports are regular, and at most a week apart.
+	weekly expr.Bits
 	// reported marks the subjects that have a report.
 	reported expr.Bits
 

@@ -115,6 +115,7 @@ type Table struct {
 	rewrites uint64
 
 	calendar *calendar // of its reports
+	lastDays *lastDays
 }
 
 // set is chunk.set for one of the table's chunks; it keeps the table's counts and calendar right.
@@ -126,7 +127,11 @@ func (t *Table) set(c *Chunk, number uint32, s series.Cursor, version uint64, al
 	t.changes++
 	t.rewrites++
 	if s.Exists() {
-		t.calendar = t.calendar.with(number, s, old)
+		t.calendar = t.calendar.with(s, old)
+	}
+	c.weekly.Clear(row)
+	if s.Exists() && s.EndsWithin(overdueDaily/missedIntervals) {
+		c.weekly.Set(row)
 	}
 	if regular := reportsRegularly(s); regular != c.regular.Has(row) {
 		c.regular[row/64] ^= 1 << (row % 64)

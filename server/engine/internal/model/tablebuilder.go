@@ -13,6 +13,8 @@ type TableBuilder struct {
 	own    map[int]bool // chunks that are copies
 	shapes *series.Shapes
 	ratios []int // the columns with split ratios
+	// ownsLastDays is set once the table has its own copy of them.
+	ownsLastDays bool
 }
 
 // NewTableBuilder starts from base.
@@ -42,6 +44,7 @@ func (t *TableBuilder) Set(number uint32, s series.Cursor, origins Origins, vers
 	} else {
 		before := c.Summary(row)
 		t.t.set(c, number, s, version, t.shapes)
+		t.moveLastDay(before, c.Summary(row))
 		c.noteEdit(before, c.Summary(row), since, version)
 	}
 	t.t.count(c, row, 1)

@@ -15,7 +15,7 @@ import (
 // ranksAnyAge reports whether a usage is that of a ranking's own table, whose reports can become
 // overdue and are not limited by the ranking's range.
 func ranksAnyAge(a *Audit, use *expr.Usage) bool {
-	_, expires := a.reader.Root.Catalog().OverdueAfter(use.Table)
+	expires := a.reader.Root.Catalog().Expires(use.Table)
 	return a.Ranking && use.Table == a.reader.Own() && !a.Bounded && expires
 }
 
@@ -35,7 +35,7 @@ func findAges(a *Audit, use *expr.Usage, t *tableFindings) {
 
 // staleLimit returns the limit of age of the ranking's table, and the day from which it counts.
 func staleLimit(a *Audit, t *tableFindings) (age expr.Span, day int64) {
-	age, _ = a.reader.Root.Catalog().OverdueAfter(a.reader.Own())
+	age = a.reader.Root.Catalog().AgeLimit(a.reader.Own()).Least
 	return age, min(a.reader.Day(), t.newestDay)
 }
 

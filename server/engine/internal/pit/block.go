@@ -153,11 +153,8 @@ func (b *Block) shownMembers(slot int) (rows expr.Bits) {
 	return rows
 }
 
-// KeepReportedSince removes the members whose current report in a table is dated before a day, or
-// who have none. The table must have no shortcut in Shown.
-func (b *Block) KeepReportedSince(slot int, day int64) { b.Members = b.ReportedSince(slot, day) }
-
-// ReportedSince returns the members that KeepReportedSince would keep.
+// ReportedSince returns the members whose current report in a table is not dated before a day. The
+// table must have no shortcut in Shown.
 func (b *Block) ReportedSince(slot int, day int64) expr.Bits {
 	current := b.Current(slot)
 	first := day * protocol.SecondsPerDay
@@ -271,7 +268,7 @@ func (b *Block) DropAbsent(at expr.Place, dst []float64) {
 		}
 		r, ok := reports.Report(b, i)
 		if ok && limited {
-			ok = DayOf(r.Date) >= firstDay
+			ok = DayOf(r.Date) >= firstDay || at.Age.Limited && !b.reader.IsOverdue(at.Age, b.Number(i))
 		}
 		if !ok {
 			dst[i] = protocol.Missing

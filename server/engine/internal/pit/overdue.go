@@ -4,11 +4,15 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// This file tells which reports are overdue (docs/reference/as-of.md). A table has a limit of age,
-// which counts from the newest day of that table or of the expression's own table. So a data set
-// that ended years ago keeps its values, and a single subject that has stopped reporting does not.
+// This file tells which reports are overdue (docs/reference/as-of.md). Ages count from the newest
+// day of the table that is read, or of the expression's own table. So a data set that ended years
+// ago keeps its values, and a single subject that has stopped reporting does not.
+//
+// The newest day depends on all subjects, and a subject's limit on its earlier reports. Neither is
+// needed for a report from Reader.FirstSafeDay on, so callers test that day first.
 
 // NewestDays finds the newest days of tables, which depend on all subjects of all shards.
 type NewestDays interface {
@@ -16,48 +20,139 @@ type NewestDays interface {
 	NewestVisibleDay(r *Reader, t *Table) int64
 }
 
-// DaySearch returns the search for the newest report that the query sees in the table, and that is
-// not dated after the query's day.
+// noDay is before the day of every report.
+const noDay = model.NoDay / protocol.SecondsPerDay
+
+// DaySearch returns the search for the table's newest day.
 func (t *Table) DaySearch() model.DaySearch {
 	r := t.reader
 	return r.DaySearch(r.Root, r.history, t.Slot, &t.Filter, t.To)
 }
 
-// NewestDay returns the day of that report. It is before all reports if there is no such report.
+// NewestDay returns the table's newest day. It is before all reports if the table has none that are
+// visible, or holds events.
 func (t *Table) NewestDay() int64 {
 	if !t.newestDay.Given {
-		t.newestDay = protocol.Some(DayOf(t.reader.NewestDays.NewestVisibleDay(t.reader, t)))
+		t.newestDay = protocol.Some[int64](noDay)
+		if r := t.reader; !r.Root.Catalog().HoldsEvents(t.Slot) {
+			t.newestDay.Value = DayOf(r.NewestDays.NewestVisibleDay(r, t))
+		}
 	}
 	return t.newestDay.Value
 }
 
-// FirstCurrentDay returns the day of the earliest report that is not overdue for a read at the
-// query's date. age must be limited.
-func (r *Reader) FirstCurrentDay(age expr.Age) int64 { return r.firstCurrentDay(age, r.Day()) }
-
-// firstCurrentDay is FirstCurrentDay for a row of the given day, which may be a step.
-func (r *Reader) firstCurrentDay(age expr.Age, day int64) int64 {
-	if age.Own != expr.NoTable && !r.AgesFromDay() {
-		// The own table usually has a report of the query's day, and no newest day is later.
-		if newest := r.Table(age.Own).NewestDay(); newest < day {
-			day = max(newest, r.Table(age.Table).NewestDay())
+// LatestDay returns an upper bound of NewestDay, and of the day for which each subject of this node
+// counts. It reads no subject.
+func (t *Table) LatestDay() int64 {
+	if !t.latestDay.Given {
+		search := t.DaySearch()
+		t.latestDay = protocol.Some(DayOf(search.Bound()))
+		if t.reader.Root.Partial(t.Slot) {
+			t.latestDay.Value = max(t.latestDay.Value, t.NewestDay())
 		}
 	}
-	limit, _ := r.Root.Catalog().OverdueAfter(age.Table)
-	if day < DayOf(protocol.MinTime) {
-		return day
-	}
-	return limit.Start(day)
+	return t.latestDay.Value
 }
 
-// FirstDayAt returns the day of the earliest report that a subject may read at a place, if the
-// place limits the age of reports.
+// countsFromRow reports whether an age counts from the day of the row, and not from newest days.
+func (r *Reader) countsFromRow(age expr.Age) bool { return age.Own == expr.NoTable || r.AgesFromDay() }
+
+// AgesFrom returns the day from which the ages of a read count, apart from those of the subjects
+// that have a later report in the expression's own table. age must be limited.
+func (r *Reader) AgesFrom(age expr.Age) int64 { return r.agesFrom(age, r.Day()) }
+
+// agesFrom is AgesFrom for a row of the given day, which may be a step.
+func (r *Reader) agesFrom(age expr.Age, day int64) int64 {
+	if r.countsFromRow(age) {
+		return day
+	}
+	from := r.Table(age.Own).NewestDay()
+	// The own table usually has reports of the query's day, and no newest day is later.
+	if from < day && from < r.Table(age.Table).LatestDay() {
+		from = max(from, r.Table(age.Table).NewestDay())
+	}
+	return from
+}
+
+// FirstSafeDay returns a day from which on no report is overdue for a read.
+func (r *Reader) FirstSafeDay(age expr.Age) int64 { return r.firstSafeDay(age, r.Day()) }
+
+// firstSafeDay is FirstSafeDay for a row of the given day, which may be a step.
+func (r *Reader) firstSafeDay(age expr.Age, day int64) int64 {
+	if !r.countsFromRow(age) {
+		if latest := r.Table(age.Own).LatestDay(); latest < day {
+			day = max(latest, r.Table(age.Table).LatestDay())
+		}
+	}
+	return r.Root.Catalog().AgeLimit(age.Table).FirstDay(day, 0)
+}
+
+// FirstPossibleDay returns a day before which every report is overdue for a read.
+func (r *Reader) FirstPossibleDay(age expr.Age) int64 {
+	return r.Root.Catalog().AgeLimit(age.Table).FirstDay(r.AgesFrom(age), model.MaxInterval)
+}
+
+// FirstDayAt returns a day from which on a place accepts every report, if it limits the age of
+// reports. If at.Age is limited, an earlier report is accepted too unless it IsOverdue.
 func (r *Reader) FirstDayAt(at *expr.Place) (day int64, limited bool) {
 	switch {
 	case at.Within.N > 0:
 		return at.Within.Start(r.Day()), true
 	case at.Age.Limited:
-		return r.FirstCurrentDay(at.Age), true
+		return r.FirstSafeDay(at.Age), true
 	}
 	return 0, false
+}
+
+// IsOverdue reports whether a subject has a current report that is overdue for a read.
+func (r *Reader) IsOverdue(age expr.Age, number uint32) bool {
+	day, first := r.Timeliness(age, number)
+	return day != noDay && day < first
+}
+
+// Timeliness returns the day of a subject's current report, and the earliest day on which that
+// report would not be overdue for a read.
+func (r *Reader) Timeliness(age expr.Age, number uint32) (day, first int64) {
+	from := r.AgesFrom(age)
+	// A subject whose prices are newer than those of most others must not meet older statements.
+	if age.Own != age.Table && !r.countsFromRow(age) && from < r.Table(age.Own).LatestDay() {
+		search := r.Table(age.Own).DaySearch()
+		own, err := search.DayOf(number)
+		r.Fail(err)
+		from = max(from, DayOf(own))
+	}
+	day, interval := r.Table(age.Table).rhythmOf(number)
+	return day, r.Root.Catalog().AgeLimit(age.Table).FirstDay(from, interval)
+}
+
+// rhythmOf returns the day of a subject's current report, or noDay, and the subject's usual
+// interval. An interval of up to a week may be given as 0, since it extends no limit.
+func (t *Table) rhythmOf(number uint32) (day, interval int64) {
+	// Nearly all subjects that are tested have stopped for good, and their series need not be read.
+	if t.Base.EndsWeekly(number) && !t.Filter.Lagged {
+		if newest := t.Base.Summary(number).Newest; newest.Date >= t.From && newest.Date <= t.To && t.Filter.Passes(newest) {
+			return DayOf(newest.Date), 0
+		}
+	}
+	day = noDay
+	t.WithSeries(number, func(cursor series.Cursor) {
+		if position := cursor.Newest(&t.Filter, t.From, t.To); position >= 0 {
+			day, interval = DayOf(cursor.Date(position)), cursor.UsualInterval(position, &t.Filter, t.From)
+		}
+	})
+	return day, interval
+}
+
+// entersOverdue reports whether w.entry, at which a row enters the table of the walk, is overdue.
+func (w *walker) entersOverdue(m moment) bool {
+	r, age, day := w.reader, w.spec.Age, DayOf(w.entry.report.Date)
+	if day >= r.firstSafeDay(age, m.day) {
+		return false
+	}
+	limit, from := r.Root.Catalog().AgeLimit(age.Table), r.agesFrom(age, m.day)
+	if day < limit.FirstDay(from, model.MaxInterval) {
+		return true
+	}
+	table := w.out.table.withLimits(m.to, m.known, &w.spare)
+	return day < limit.FirstDay(from, w.cursor.UsualInterval(w.entry.position, &table.Filter, table.From))
 }

@@ -41,8 +41,8 @@ type Table struct {
 	hindsight bool
 	// unlimited is the same table in hindsight. It is nil until inHindsight is first called.
 	unlimited *Table
-	// newestDay caches the result of NewestDay.
-	newestDay protocol.Optional[int64]
+	// newestDay and latestDay cache the results of NewestDay and LatestDay.
+	newestDay, latestDay protocol.Optional[int64]
 	// lastVisible caches model.Table.LastVisibleDay for seekMonth.
 	lastVisible protocol.Instant
 	// OfRanking is set if a ranking has selected the reports. They then do not end tomorrow.

@@ -153,7 +153,7 @@ func (w *walker) enterTable(row int32, outer *stepView, m moment) {
 	if e.position == noReport {
 		return
 	}
-	if w.spec.Age.Limited && DayOf(e.report.Date) < w.reader.firstCurrentDay(w.spec.Age, m.day) {
+	if w.spec.Age.Limited && w.entersOverdue(m) {
 		return
 	}
 	// With expr.Walk.SameSpan, the report must cover as many months as the report that the

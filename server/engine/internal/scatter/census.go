@@ -36,21 +36,13 @@ type tableCensus struct {
 // maxCensuses is the number of results that a coordinator keeps.
 const maxCensuses = 256
 
-// fold is the partial.Value of the facts.
-func (c *census) fold(f *partial.Fold) {
-	for i := range c.tables {
-		t := &c.tables[i]
-		f.Sum(&t.Subjects, &t.Regular)
-		f.Max(&t.newestDay)
-	}
-}
-
 func (c *census) encode(w *partial.Writer) {
 	w.Int(len(c.tables))
 	for _, t := range c.tables {
 		w.Int(int(t.number))
 		w.Int(t.Subjects)
 		w.Int(t.Regular)
+		w.Int(t.Lone)
 		w.Int64(t.newestDay)
 	}
 	w.Bool(c.merged)
@@ -60,7 +52,8 @@ func (c *census) encode(w *partial.Writer) {
 func decodeCensus(in *partial.Reader) (c census) {
 	for range in.Count(protocol.MaxTables + 1) {
 		t := tableCensus{number: uint32(in.Count(math.MaxInt32))}
-		t.Subjects, t.Regular, t.newestDay = in.Count(math.MaxInt32), in.Count(math.MaxInt32), in.Int64()
+		t.Subjects, t.Regular, t.Lone = in.Count(math.MaxInt32), in.Count(math.MaxInt32), in.Count(math.MaxInt32)
+		t.newestDay = in.Int64()
 		c.tables = append(c.tables, t)
 	}
 	c.merged, c.hasDays = in.Bool(), in.Bool()
@@ -134,21 +127,79 @@ func (j *Job) mergeCensus(slots []int, s *screen.Session, single *protocol.Scree
 		return screen.ErrExpensive
 	}
 	c := &j.Request.census
-	days := make([]int64, len(slots))
-	if c.hasDays {
-		if days, err = s.LocalNewestDays(single, slots); err != nil {
-			return err
+	lone, newest := make([]asof.DayVote, len(slots)), make([]asof.DayVote, len(slots))
+	for i, slot := range slots {
+		table := j.Root.Table(slot)
+		c.tables[i].Census, lone[i] = table.Census(), asof.NewDayVote(table.LoneLeader())
+		day := int64(model.NoDay)
+		if c.hasDays {
+			if day, err = s.LocalNewestDay(single, slot); err != nil {
+				return err
+			}
 		}
+		newest[i] = asof.NewDayVote(day, 0)
 	}
 	if j.Shards == nil {
 		j.start(j.Root.AllSubjects())
 	}
-	for i, slot := range slots {
-		c.tables[i].Census, c.tables[i].newestDay = j.Root.Table(slot).Census(), days[i]
+	err = j.Shards.Share("census", func(f *partial.Fold) {
+		for i := range c.tables {
+			f.Sum(&c.tables[i].Subjects, &c.tables[i].Regular)
+			lone[i].Fold(f)
+			newest[i].Fold(f)
+		}
+	})
+	if err == nil {
+		err = c.takeLeaders(lone, newest)
 	}
-	err = j.Shards.Share("census", c.fold)
+	if err != nil {
+		return err
+	}
+	// The leaders are only upper bounds where the shards differ. That matters for the lone reports
+	// if they may show quotes, and for the newest day unless the table holds events.
+	var open []*asof.DayVote
+	for i, slot := range slots {
+		t := &c.tables[i]
+		irregular := j.Root.Catalog().MayHoldEvents(slot) && t.Irregularity() > 0
+		if irregular && t.ShowsQuotes() && !lone[i].Unanimous() {
+			lone[i].SetCounts(j.Root.Table(slot).LoneReports())
+			open = append(open, &lone[i])
+		}
+		if (!irregular || t.ShowsQuotes()) && !newest[i].Unanimous() {
+			counts, err := s.LocalDayCounts(single, slot)
+			if err != nil {
+				return err
+			}
+			newest[i].SetCounts(counts)
+			open = append(open, &newest[i])
+		}
+	}
+	if len(open) > 0 {
+		err = j.Shards.Share("recount", func(f *partial.Fold) {
+			for _, vote := range open {
+				vote.FoldCounts(f)
+			}
+		})
+	}
+	if err == nil {
+		err = c.takeLeaders(lone, newest)
+	}
 	c.merged = err == nil
 	return err
+}
+
+// takeLeaders gives each table the results of its votes.
+func (c *census) takeLeaders(lone, newest []asof.DayVote) (err error) {
+	for i := range c.tables {
+		t := &c.tables[i]
+		if _, t.Lone, err = lone[i].Leader(); err != nil {
+			return err
+		}
+		if t.newestDay, _, err = newest[i].Leader(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // singleScreen returns the screen of a request that reads each table at one point in time and with

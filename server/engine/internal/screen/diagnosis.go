@@ -11,7 +11,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
 // If a clause of a screen is missing for most subjects, the notice "missing_data" gives a few of
@@ -196,10 +195,7 @@ func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
 
 // hasOverdueReport reports whether a subject's current report is too old for any of some reads.
 func (u *universe) hasOverdueReport(ages []expr.Age, number uint32) bool {
-	return slices.ContainsFunc(ages, func(age expr.Age) bool {
-		current := u.reader.Table(age.Table).AppendCurrent(nil, []uint32{number})
-		return len(current) > 0 && pit.DayOf(current[0].Date) < u.reader.FirstCurrentDay(age)
-	})
+	return slices.ContainsFunc(ages, func(age expr.Age) bool { return u.reader.IsOverdue(age, number) })
 }
 
 // formulasWithout returns the formulas whose own universe does not include a subject, because the
@@ -262,7 +258,7 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 			key = d.appendSubject(key, number)
 		}
 	}
-	key = appendAges(key, &u.reader, reads.Ages)
+	key = appendAges(key, &u.reader, reads.Ages...)
 	var allSubjectsVersion uint64
 	key, appended := appendKeyed(key, u.Root, reads.Keys, reads.Tables)
 	if !appended {

@@ -96,7 +96,7 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 		for _, slot := range inputs.Ends {
 			cacheKey = binary.AppendVarint(cacheKey, cl.reader.Ends.LastDay(cl.reader, slot))
 		}
-		cacheKey = appendAges(cacheKey, cl.reader, inputs.Ages)
+		cacheKey = appendAges(cacheKey, cl.reader, inputs.Ages...)
 		if inputs.Attributes {
 			use.subjects = cl.reader.Root
 			use.live = use.live && !cl.reader.PastAttributes()

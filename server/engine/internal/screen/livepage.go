@@ -64,10 +64,8 @@ type sharedInputs struct {
 	// These are the versions of the catalog, of the subjects and of the set of hidden subjects.
 	catalog, subjects, hidden uint64
 	moment                    asof.Moment
-	// firstMemberDay is the result of that method, and ages is a hash of the first days of the
-	// screen's other reads.
-	firstMemberDay int64
-	ages           uint64
+	// ages is a hash of the limits of age, and of the days from which they count.
+	ages uint64
 }
 
 // sharedInputs returns those of the screen that the session has compiled.
@@ -75,15 +73,15 @@ func (s *Session) sharedInputs(program *screenProgram) sharedInputs {
 	u := &s.universe
 	rt := u.Root
 	var buffer [64]byte
-	ages := appendAges(buffer[:0], &u.reader, program.reads().Ages)
+	ages := appendAges(buffer[:0], &u.reader, u.memberAge())
+	ages = appendAges(ages, &u.reader, program.reads().Ages...)
 	if among := s.compiler.narrowing.among.program; among != nil {
-		ages = appendAges(ages, &u.reader, among.reads().Ages)
+		ages = appendAges(ages, &u.reader, among.reads().Ages...)
 	}
-	firstMemberDay, _ := u.firstMemberDay()
 	// Without tables, UniverseVersion ignores reports and its date, and is the version of the
 	// subjects alone.
 	return sharedInputs{rt.Epoch(), rt.Catalog().Edition(), rt.UniverseVersion(nil, 0), rt.HiddenVersion(),
-		u.reader.Moment, firstMemberDay, xxhash.Sum64(ages)}
+		u.reader.Moment, xxhash.Sum64(ages)}
 }
 
 // Bytes estimates the memory that the page keeps.

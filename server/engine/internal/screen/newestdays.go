@@ -1,13 +1,53 @@
 package screen
 
 import (
+	"cmp"
+
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// This file holds the newest days of split tables, on which the shards have agreed
-// (plan_newest.go).
+// This file supplies the newest days of tables. The shards must have agreed on those of split
+// tables (plan_newest.go).
+
+// NewestVisibleDay implements pit.NewestDays.
+func (u *universe) NewestVisibleDay(r *pit.Reader, t *pit.Table) int64 {
+	if !r.Root.Partial(t.Slot) {
+		return u.localNewestDay(r, t)
+	}
+	day, ok := u.Share.newestDay(r, t)
+	if !ok {
+		r.Fail(errNoNewestDay)
+	}
+	return day
+}
+
+var errNoNewestDay = protocol.Errorf(protocol.CodeInternal, "the plan of the query lacks a stage for the newest day of a split table")
+
+// localNewestDay returns the newest day of a table among this node's subjects. If all subjects must
+// be read, the result is cached until a report up to its date is added or removed.
+func (u *universe) localNewestDay(r *pit.Reader, t *pit.Table) int64 {
+	search := t.DaySearch()
+	if day, ok := search.Proven(); ok {
+		return day
+	}
+	run, index := search.Run()
+	var buffer [128]byte
+	key := asof.LimitsOf(run.Filter(), &model.DateRange{}).AppendKey(run.AppendKey(buffer[:0]))
+	days, err := u.service.newestDays.get(run.Filter().TypeChoice.AppendKey(key), func() ([]int64, error) {
+		if u.Quick && t.Base.SeriesCount() > quickSpare {
+			return nil, ErrExpensive
+		}
+		return run.Find()
+	})
+	if err != nil {
+		r.Fail(err)
+		return model.NoDay
+	}
+	return days[index]
+}
 
 // newestKey identifies the reports among which a newest day is sought. It has the moment and not
 // the limits of the table, which each shard narrows by its own data.
@@ -39,15 +79,43 @@ func (s *Share) newestDay(r *pit.Reader, t *pit.Table) (day int64, ok bool) {
 	return day, ok
 }
 
-// LocalNewestDays returns, for each of some slots, the newest day that a screen sees among this
-// node's subjects.
-func (s *Session) LocalNewestDays(q *protocol.Screen, slots []int) (days []int64, err error) {
+// LocalNewestDay returns the newest day that a screen sees in a table among this node's subjects.
+func (s *Session) LocalNewestDay(q *protocol.Screen, slot int) (int64, error) {
 	u := &s.universe
-	if _, err := u.open(q); err != nil {
+	if err := u.moveTo(q); err != nil {
+		return model.NoDay, err
+	}
+	return u.localNewestDay(&u.reader, u.reader.Table(slot)), u.reader.Failure()
+}
+
+// LocalDayCounts returns the counts of which LocalNewestDay is the leader.
+func (s *Session) LocalDayCounts(q *protocol.Screen, slot int) (model.DayCounts, error) {
+	u := &s.universe
+	if err := u.moveTo(q); err != nil {
 		return nil, err
 	}
-	for _, slot := range slots {
-		days = append(days, u.localNewestDay(&u.reader, u.reader.Table(slot)))
+	search := u.reader.Table(slot).DaySearch()
+	counts, err := search.Count()
+	return counts, cmp.Or(err, u.reader.Failure())
+}
+
+// eachSharedTable visits the tables in some slots at u's point in time, and then at the next dates
+// of its timeline. It records errors in u.reader.
+func (u *universe) eachSharedTable(slots []int, visit func(*pit.Reader, *pit.Table)) {
+	visitAll := func(r *pit.Reader) {
+		for _, slot := range slots {
+			visit(r, r.Table(slot))
+		}
+		u.reader.Fail(r.Failure())
 	}
-	return days, u.reader.Failure()
+	visitAll(&u.reader)
+	if t := u.dates.timeline; t != nil && t.screens != nil {
+		var later pit.Reader
+		later.Start(u.ctx, u.Root, u.History, nil)
+		defer later.End()
+		for date := t.now + 1; date < min(t.now+maxSharedDates, len(t.dates)); date++ {
+			u.moveToScreen(&later, u.reader.Own(), new(t.screens.Single(date)))
+			visitAll(&later)
+		}
+	}
 }

@@ -1,11 +1,7 @@
 package screen
 
 import (
-	"encoding/binary"
-
-	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
@@ -26,20 +22,6 @@ func (u *universe) exclusionsOf(q *protocol.Screen) exclusions {
 	return exclusions{overdue: q.Fresh == "", delisted: true}
 }
 
-// firstMemberDay returns the earliest day of a current report with which a subject stays in the
-// universe, if the universe drops overdue subjects.
-func (u *universe) firstMemberDay() (day int64, limited bool) {
-	own := u.reader.Own()
-	if _, expires := u.Root.Catalog().OverdueAfter(own); !expires || !u.scope.drops.overdue {
-		return 0, false
-	}
-	day = u.reader.FirstCurrentDay(expr.Age{Limited: true, Table: own, Own: own})
-	if period := u.reader.Period(); period.Given {
-		day = min(day, period.First)
-	}
-	return day, true
-}
-
 // dropsAsDelisted reports whether the universe drops a subject for its status.
 func (u *universe) dropsAsDelisted(number uint32) bool {
 	return u.scope.drops.delisted && u.Root.Delisted(number, pit.EndOfDay(u.reader.Day()), u.reader.IsPresent())
@@ -48,9 +30,9 @@ func (u *universe) dropsAsDelisted(number uint32) bool {
 // exclusionOf tells why the blocks drop a member. It is the zero value if they keep the member, or
 // if the member has no report.
 func (u *universe) exclusionOf(number uint32) (e exclusions) {
-	for _, current := range u.reader.OwnTable().AppendCurrent(nil, []uint32{number}) {
-		firstDay, limited := u.firstMemberDay()
-		e = exclusions{overdue: limited && pit.DayOf(current.Date) < firstDay, delisted: u.dropsAsDelisted(number)}
+	if len(u.reader.OwnTable().AppendCurrent(nil, []uint32{number})) > 0 {
+		_, e.overdue = u.firstMemberDay(number)
+		e.delisted = u.dropsAsDelisted(number)
 	}
 	return e
 }
@@ -61,9 +43,7 @@ func (s *subjectBlock) dropExcluded() {
 	if s.hasNoMembers() {
 		return
 	}
-	if firstDay, limited := u.firstMemberDay(); limited {
-		s.dropReportedBefore(firstDay)
-	}
+	s.dropOverdue()
 	if !u.scope.drops.delisted {
 		return
 	}
@@ -76,64 +56,4 @@ func (s *subjectBlock) dropExcluded() {
 			s.Members[i/64] &^= 1 << (i % 64)
 		}
 	}
-}
-
-// dropReportedBefore removes the members whose current report is dated before a day.
-func (s *subjectBlock) dropReportedBefore(day int64) {
-	table := s.universe.reader.OwnTable()
-	switch {
-	case s.tryDirectRead(table):
-		s.KeepReportedSince(table.Slot, day)
-	case table.Shown != nil && s.readsChunk():
-		// The block still has members, so the chunk exists.
-		s.Keep(rowsReportedSince(table.Shown.Chunk(s.Chunk), day))
-	default:
-		s.Keep(new(expr.AtLeast(s.headsOf(table, expr.ReportDate, s.days()), float64(day))))
-	}
-}
-
-// appendAges extends a cache key by the days from which the reports of some reads are current. A
-// write to any subject can move these days.
-func appendAges(cacheKey []byte, r *pit.Reader, ages []expr.Age) []byte {
-	for _, age := range ages {
-		cacheKey = binary.AppendVarint(cacheKey, r.FirstCurrentDay(age))
-	}
-	return cacheKey
-}
-
-// NewestVisibleDay implements pit.NewestDays. The newest day of a split table must come from a
-// stage (plan_newest.go).
-func (u *universe) NewestVisibleDay(r *pit.Reader, t *pit.Table) int64 {
-	if !r.Root.Partial(t.Slot) {
-		return u.localNewestDay(r, t)
-	}
-	day, ok := u.Share.newestDay(r, t)
-	if !ok {
-		r.Fail(errNoNewestDay)
-	}
-	return day
-}
-
-var errNoNewestDay = protocol.Errorf(protocol.CodeInternal, "the plan of the query lacks a stage for the newest day of a split table")
-
-// localNewestDay returns the newest day of a table among this node's subjects. One subject usually
-// proves it. After a delete, or under a filter on report types, all subjects may have to be read,
-// so that result is cached until a report is added or removed.
-func (u *universe) localNewestDay(r *pit.Reader, t *pit.Table) int64 {
-	search := t.DaySearch()
-	bound, exact, err := search.Guess()
-	if exact || err != nil {
-		r.Fail(err)
-		return bound
-	}
-	key := historyOf(r.Root, []int{t.Slot}).appendKey(binary.AppendUvarint(nil, r.Root.Epoch()))
-	key = binary.AppendVarint(key, search.To)
-	day, err := u.service.newestDays.get(t.AppendKey(key), func() (int64, error) {
-		if u.Quick {
-			return model.NoDay, ErrExpensive
-		}
-		return search.Scan(bound)
-	})
-	r.Fail(err)
-	return day
 }

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"math"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
@@ -78,18 +79,22 @@ func (p Plan) explain(q *protocol.Explain, e *explainState) error {
 	reachedAmong := reached(&s.compiler.narrowing.among)
 	reachedFresh := reached(&s.compiler.narrowing.fresh)
 	var dropped exclusions
+	firstDay := int64(math.MinInt64)
 	if e.Member {
 		dropped = u.exclusionOf(number)
 	}
+	if dropped.overdue {
+		firstDay, _ = u.firstMemberDay(number)
+	}
 	err = p.mergeAcrossShards("standing", func(f *partial.Fold) {
 		f.Any(&e.Member, &stillMember, &reachedAmong, &reachedFresh, &dropped.overdue, &dropped.delisted)
+		f.Max(&firstDay)
 	})
 	if err != nil {
 		return err
 	}
 	switch {
 	case dropped.overdue:
-		firstDay, _ := u.firstMemberDay()
 		return p.explainOption(*q, datedFrom(firstDay), protocol.ExcludedByFresh, e)
 	case dropped.delisted:
 		return p.explainOption(*q, listedCondition, protocol.ExcludedByFresh, e)

@@ -3,13 +3,14 @@ package screen
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/asof"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// The age of a report counts from the newest day of a table, and in a split table any shard may
-// have that day. This file holds the stage at which the shards agree on these days. A screen at one
+// The age of a report counts from the newest day of a table, which in a split table depends on
+// all shards. This file holds the stage at which the shards agree on these days. A screen at one
 // date usually needs no stage, because its coordinator sends the days with the request; see
 // Share.FixNewestDays.
 
@@ -25,7 +26,7 @@ func (p Plan) agreeOnNewestDays(u *universe, reads *model.Reads) error {
 	if p.Shards == nil || u.reader.AgesFromDay() || !readsOthers && !u.scope.drops.overdue {
 		return nil
 	}
-	slots := u.Root.PartialSlots(append([]int{own}, reads.Tables...))
+	slots := slices.DeleteFunc(u.Root.PartialSlots(append([]int{own}, reads.Tables...)), u.Root.Catalog().HoldsEvents)
 	lacking := slices.ContainsFunc(slots, func(slot int) bool {
 		_, ok := u.Share.newestDay(&u.reader, u.reader.Table(slot))
 		return !ok
@@ -34,32 +35,21 @@ func (p Plan) agreeOnNewestDays(u *universe, reads *model.Reads) error {
 		return nil
 	}
 	var keys []newestKey
-	var days []int64
-	add := func(r *pit.Reader) {
-		for _, slot := range slots {
-			t := r.Table(slot)
-			keys, days = append(keys, newestKeyOf(r, t)), append(days, u.localNewestDay(r, t))
-		}
-		u.reader.Fail(r.Failure())
-	}
-	add(&u.reader)
-	if t := u.dates.timeline; t != nil && t.screens != nil {
-		var later pit.Reader
-		later.Start(u.ctx, u.Root, u.History, nil)
-		defer later.End()
-		for date := t.now + 1; date < min(t.now+maxSharedDates, len(t.dates)); date++ {
-			u.moveToScreen(&later, own, new(t.screens.Single(date)))
-			add(&later)
-		}
-	}
+	var votes []asof.DayVote
+	u.eachSharedTable(slots, func(r *pit.Reader, t *pit.Table) {
+		keys, votes = append(keys, newestKeyOf(r, t)), append(votes, asof.NewDayVote(u.localNewestDay(r, t), 0))
+	})
 	if err := u.reader.Failure(); err != nil {
 		return err
 	}
-	err := p.Shards.Share("overdue", func(f *partial.Fold) {
-		for i := range days {
-			f.Max(&days[i])
+	if err := p.Shards.Share("overdue", foldEach(votes, (*asof.DayVote).Fold)); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(votes, func(v asof.DayVote) bool { return !v.Unanimous() }) {
+		if err := p.recount(u, slots, votes); err != nil {
+			return err
 		}
-	})
+	}
 	if u.Share.newestDays == nil {
 		u.Share.newestDays = map[newestKey]int64{}
 	}
@@ -72,7 +62,38 @@ func (p Plan) agreeOnNewestDays(u *universe, reads *model.Reads) error {
 		}
 	}
 	for i, key := range keys {
-		u.Share.newestDays[key] = days[i]
+		day, _, err := votes[i].Leader()
+		if err != nil {
+			return err
+		}
+		u.Share.newestDays[key] = day
 	}
-	return err
+	return nil
+}
+
+// recount merges the counts of the votes on which the shards differ.
+func (p Plan) recount(u *universe, slots []int, votes []asof.DayVote) error {
+	next := 0
+	u.eachSharedTable(slots, func(r *pit.Reader, t *pit.Table) {
+		if vote := &votes[next]; !vote.Unanimous() {
+			search := t.DaySearch()
+			counts, err := search.Count()
+			r.Fail(err)
+			vote.SetCounts(counts)
+		}
+		next++
+	})
+	if err := u.reader.Failure(); err != nil {
+		return err
+	}
+	return p.Shards.Share("recount", foldEach(votes, (*asof.DayVote).FoldCounts))
+}
+
+// foldEach returns the partial.Value that merges each of some votes.
+func foldEach(votes []asof.DayVote, fold func(*asof.DayVote, *partial.Fold)) partial.Value {
+	return func(f *partial.Fold) {
+		for i := range votes {
+			fold(&votes[i], f)
+		}
+	}
 }

@@ -29,8 +29,8 @@ type Service struct {
 	// diagnoses and keyHints cache parts of notices that are expensive to find.
 	diagnoses memoCache[notices.Example]
 	keyHints  memoCache[string]
-	// newestDays caches the newest days of tables that took a scan to find.
-	newestDays memoCache[int64]
+	// newestDays caches the newest days of each model.DayRun.
+	newestDays memoCache[[]int64]
 	// traits caches whether any series of a table has a trait (audit_facts.go).
 	traits memoCache[bool]
 	// screenCost, panelCost and maxValues are the limits that NewService describes.

@@ -220,6 +220,9 @@ func (s *subjectBlock) Positions(place expr.Place, dst []float64) []float64 {
 	}
 	table := s.universe.reader.Table(place.Table)
 	firstDay, limited := s.universe.reader.FirstDayAt(&place)
+	if place.Age.Limited {
+		return s.timelyPositions(table, place.Age, dst)
+	}
 	if limited && s.tryDirectRead(table) {
 		// The time index compares the dates without reading the reports.
 		clear(dst)
