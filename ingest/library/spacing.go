@@ -9,8 +9,9 @@ import (
 )
 
 // usualGap is the usual number of days between a subject's recent reports. For daily reports it is
-// at most 4, even if a long weekend separates the only two.
-const usualGap = "median(days(ago(report_date, 1d), report_date), 20d, 1)"
+// at most 4, even if a long weekend separates the only two. In a table of events, d counts calendar
+// days: "every" then keeps the window at the last report, and gaps of over 11 days are missing.
+const usualGap = "median(days(ago(report_date, 1d), report_date), 20d, 1, every = 1d)"
 
 // skipsDays reports whether most subjects of a table of the cadence day lack daily reports. Weekly
 // bars have that cadence too, and so have factors that are listed only when they change.
@@ -20,7 +21,13 @@ func (l *layout) skipsDays(t *protocol.Table) (bool, error) {
 	}
 	far, errFar := l.count(t.Name, usualGap+" > 4")
 	near, errNear := l.count(t.Name, usualGap+" <= 4")
-	if err := cmp.Or(errFar, errNear); errors.Is(err, protocol.ErrForbidden) { // -role may name any table
+	unknown, errUnknown := l.count(t.Name, usualGap+" is missing")
+	if far <= near && far+unknown > near && errUnknown == nil {
+		// A subject with a single report has no gap. This count reads whole histories.
+		unknown, errUnknown = l.count(t.Name, usualGap+" is missing and cumsum(1) > 1")
+		far += unknown
+	}
+	if err := cmp.Or(errFar, errNear, errUnknown); errors.Is(err, protocol.ErrForbidden) { // -role may name any table
 		return false, nil
 	} else if err != nil {
 		return false, fmt.Errorf("read table %s: %w", t.Name, err)

@@ -8,9 +8,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// sparsePrices is the setting overdue that keeps a few far-apart prices from being taken for events.
+const sparsePrices = "100y"
+
 func tablesWithPrices() []protocol.Table {
 	return []protocol.Table{
-		{Name: "px", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "close"}, {ID: "split"}, {ID: "ahead"}},
+		{Name: "px", Cadence: protocol.CadenceDay, Overdue: sparsePrices, Indicators: []protocol.Indicator{{ID: "close"}, {ID: "split"}, {ID: "ahead"}},
 			Formulas: []protocol.Formula{{ID: "doubled", Expression: "2 * close"}}},
 		{Name: "fin", Splits: "px.split", Indicators: []protocol.Indicator{{ID: "eps", Kind: protocol.MeasureFlow, PerShare: true}}},
 	}

@@ -11,7 +11,8 @@ import (
 // A splits 10:1 before that day and 2:1 after it, B never splits, and C has real dates around 1900.
 func eachFirstCopy(t *testing.T, test func(l ledger)) {
 	tables := []protocol.Table{
-		{Number: 2, Name: "px", Cadence: protocol.CadenceDay, Splits: "px.split", Indicators: []protocol.Indicator{{ID: "close", PerShare: true}, {ID: "split"}}},
+		{Number: 2, Name: "px", Cadence: protocol.CadenceDay, Overdue: sparsePrices, Splits: "px.split",
+			Indicators: []protocol.Indicator{{ID: "close", PerShare: true}, {ID: "split"}}},
 		{Number: 3, Name: "s", Cadence: protocol.CadenceDay, Splits: "px.split", Indicators: []protocol.Indicator{
 			{ID: "shares", Shares: true}, {ID: "eps", PerShare: true}, {ID: "staff"}}},
 	}
@@ -38,8 +39,8 @@ func TestAFirstCopyCountsTheSharesOfItsDay(t *testing.T) {
 			{"px", "2024-05-31", "s.staff", "7 7 7"},
 			{"s", "2024-05-31", "shares", "100 50 5"},
 			{"s", "2024-08-30", "shares", "1000 50 50"},
-			{"s", "2024-10-01", "ago(shares, 1d)", "2000 50 50"},
-			{"s", "2024-10-01", "max(shares, 2d)", "2000 50 50"},
+			{"s", "2024-10-01", "cumsum(if(year = 1900, shares, missing))", "2000 50 50"},
+			{"s", "2024-10-01", "cumsum(shares)", "4000 100 150"},
 			{"px", "2024-10-01", "max(close * s.shares, 4d)", "40000 50 50"},
 			{"px", "2024-10-01", "min(close * s.shares, 4d)", "40000 50 50"},
 			{"px", "2024-05-31", `of("A", s.shares)`, "100 100 100"},
@@ -51,7 +52,7 @@ func TestAFirstCopyCountsTheSharesOfItsDay(t *testing.T) {
 
 		var r protocol.ScreenResult
 		q := protocol.Screen{Table: "px", At: l.instant("2024-05-31"), Where: `subject = "A"`, Limit: 1,
-			Columns: []protocol.ScreenColumn{{As: "next", Of: "ahead(s.shares, 1d)"}}}
+			Columns: []protocol.ScreenColumn{{As: "next", Of: "ahead(s.shares + 0 * close, 3d)"}}}
 		if err := l.Screen(l.t.Context(), &q, &r); err != nil || textOfColumn(&r.Columns[len(r.Columns)-1]) != "100" {
 			l.t.Errorf("ahead must count the shares of the query's day: %+v, %v", r.Columns, err)
 		}
@@ -74,7 +75,7 @@ func TestCachesOfAFirstCopyFollowLaterSplits(t *testing.T) {
 		check := func(shares, largest string) {
 			l.t.Helper()
 			l.expect(q, "s.shares", shares)
-			l.expect(q, "max(s.shares, 1d)", shares)
+			l.expect(q, "last(s.shares, 1d)", shares)
 			l.expect(q, "max(s.shares)", largest+" "+largest+" "+largest)
 		}
 		check("100 50 5", "100")

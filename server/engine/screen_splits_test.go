@@ -12,7 +12,8 @@ import (
 // splits 2:1 on 1 June and 3:1 on 1 February 2024, and so files smaller numbers; B never splits.
 func eachSplitMarket(t *testing.T, test func(l ledger)) {
 	tables := []protocol.Table{
-		{Number: 2, Name: "px", Cadence: protocol.CadenceDay, Splits: "px.split", Indicators: []protocol.Indicator{{ID: "close", PerShare: true}, {ID: "split"}}},
+		{Number: 2, Name: "px", Cadence: protocol.CadenceDay, Overdue: sparsePrices, Splits: "px.split",
+			Indicators: []protocol.Indicator{{ID: "close", PerShare: true}, {ID: "split"}}},
 		{Number: 3, Name: "f", Splits: "px.split", Indicators: []protocol.Indicator{
 			{ID: "eps", Kind: protocol.MeasureFlow, PerShare: true}, {ID: "profit", Kind: protocol.MeasureFlow}}},
 	}

@@ -262,7 +262,11 @@ func (c *compiler) planCall(n *node, ctx evalContext) (*window, evalContext, err
 	if ctx.steps.active {
 		w.walk.Age = c.ageOfCall(n, ctx)
 	}
-	if step.Unit == 'd' {
+	switch {
+	case step.Unit != 'd':
+	case clock.Events:
+		w.walk.Days = step.N
+	default:
 		// The unit d counts reports, which are trading days, and not calendar days.
 		w.walk.Reports = step.N
 	}
@@ -356,7 +360,8 @@ func (c *compiler) planWindow(n *node, w *window) error {
 	}
 	// A dated window covers a range of dates, so its number of steps is not fixed. An example is
 	// mean(close, 1y) on a daily table.
-	if n.coversAllReports(Table{Daily: w.daily}) {
+	stepsByCalendar := w.walk.Reports == 0
+	if n.coversAllReports(Table{Daily: w.daily}) || n.fillsFromDays() && stepsByCalendar {
 		return c.planDatedWindow(n, w, minValues)
 	}
 	return c.planCountedWindow(n, w, minValues)
@@ -377,6 +382,9 @@ func (c *compiler) planDatedWindow(n *node, w *window, minValues int) error {
 	}
 	w.walk.Kind = Dated
 	w.walk.Months, w.walk.Days = n.span.Months(), n.span.weekDays()
+	if n.fillsFromDays() {
+		w.walk.Days = n.span.N
+	}
 	// Without a written minimum, the history must reach back to the start of the range.
 	w.walk.Whole = minValues == 0
 	w.minValues = max(minValues, 1)
@@ -395,7 +403,7 @@ func (c *compiler) planCountedWindow(n *node, w *window, minValues int) error {
 	spanLength := n.span.Months() + n.span.weekDays()
 	stepLength := w.walk.Months + w.walk.Days
 	if n.span.Unit == 'd' {
-		spanLength, stepLength = n.span.N, w.walk.Reports
+		spanLength, stepLength = n.span.N, w.walk.Reports+w.walk.Days
 	}
 	steps := spanLength / stepLength
 	switch {

@@ -55,7 +55,7 @@ func (t Table) spacing() int {
 // number of its steps.
 func (w *window) estimateSteps(clock Table) (distance, count int) {
 	// A week of seven days has five daily reports.
-	distance = w.walk.Reports + w.walk.Days*5/7 + w.walk.Months*reportsPerMonth
+	distance = w.walk.Reports + (w.walk.Days*5+6)/7 + w.walk.Months*reportsPerMonth
 	count = w.walk.Count
 	switch {
 	case w.walk.Kind == MonthEnd:

@@ -66,8 +66,8 @@ type Inputs struct {
 	// Ages lists the reads whose limit of age counts from the newest day of a table. Like the day
 	// of the query, that day is the same for all subjects.
 	Ages []Age
-	// DatedWindows is true if the column has a window of a calendar span over a daily table. Its
-	// meaning depends on Table.Events.
+	// DatedWindows is true if the column has a function over time in a daily table. The meaning of
+	// its span may depend on Table.Events.
 	DatedWindows bool
 	// Ahead is true if the column reads reports after the day of the query.
 	Ahead bool
@@ -286,7 +286,7 @@ func (d *derivedColumn) addInputs(il *instructionList) {
 func (d *derivedColumn) addWindowInputs(w *window) {
 	d.inputs.Dated = d.inputs.Dated || w.walk.Last.N > 0
 	d.inputs.addAge(w.walk.Age)
-	d.inputs.DatedWindows = d.inputs.DatedWindows || w.daily && w.walk.Kind == Dated
+	d.inputs.DatedWindows = d.inputs.DatedWindows || w.daily && w.walk.Kind != OtherSubject
 	d.inputs.Ahead = d.inputs.Ahead || w.walk.Kind == Ahead
 	if w.walk.Table != NoTable {
 		d.inputs.Tables = appendNew(d.inputs.Tables, w.walk.Table)

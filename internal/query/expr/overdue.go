@@ -132,15 +132,22 @@ func (c *compiler) withEventWindows(n *node) *node {
 			out.by = changed
 		}
 	}
-	// An exponential mean needs a fixed number of steps, and keeps its error about that.
-	isCalendarWindow := n.callsOverTime() && n.fn.Window && !n.last && n.span.Unit != 'd' && n.every.N == 0 &&
-		n.fn.id != fnEMA && n.fn.id != fnRMA
+	// An exponential mean needs a fixed number of steps, and so keeps them.
+	isCalendarWindow := n.callsOverTime() && n.fn.Window && !n.last && n.every.N == 0 && n.fn.id != fnEMA && n.fn.id != fnRMA &&
+		!n.fillsFromDays()
 	if isCalendarWindow && c.clockOf(out).Events && !c.samplesQuarters(out) {
 		copyOnce()
 		out.last = true
 		delete(c.usesOf, out)
 	}
 	return out
+}
+
+// fillsFromDays reports whether a call is like last(close, 5d), which fills a gap in the current
+// report. Its window ends at that report even in a table of events, so that a price which is quoted
+// rarely keeps its value.
+func (n *node) fillsFromDays() bool {
+	return n.fn.id == fnLast && n.span.Unit == 'd' && !n.last && n.every.N == 0
 }
 
 // samplesQuarters reports whether a call only borrows its clock to step through quarterly tables.

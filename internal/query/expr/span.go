@@ -14,7 +14,7 @@ const maxMonths = 1_200
 type Span struct {
 	N int
 	// Unit is 'd', 'w', 'm', 'q' or 'y'. The unit 'd' counts the reports of a daily table, except
-	// after "within" or "last", where it counts calendar days.
+	// in a table of events and after "within" or "last", where it counts calendar days.
 	Unit byte
 }
 

@@ -155,7 +155,10 @@ func (s *screened) knownIn(t *protocol.Table) protocol.Instant {
 
 // delays reports whether the undated reports of a table are known only after publicationDays.
 func (s *screened) delays(t *protocol.Table) bool {
-	if !isQuarterly(t) || s.table.Cadence != protocol.CadenceDay && s.purpose != ofPortfolio {
+	if !isQuarterly(t) || isQuarterly(s.table) && s.purpose != ofPortfolio {
+		return false
+	}
+	if s.table.Cadence == protocol.CadenceMonth && s.model.mistakes("a monthly screen does not wait") {
 		return false
 	}
 	knownAt, today := s.knownIn(t), dayNumber(s.model.moment(s.model.today(s.table)))

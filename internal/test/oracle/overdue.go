@@ -19,6 +19,7 @@ var MistakesAsOf = []string{
 	"daily tables do not end tomorrow",
 	"forecasts end tomorrow",
 	"undated reports are not delayed",
+	"a monthly screen does not wait",
 	"a time of day has its UTC day",
 	"a time of day sees its day's close",
 	"a day does not end at the close",
@@ -43,6 +44,7 @@ var MistakesAsOf = []string{
 	"an overdue step 0 is read",
 	"within does not lift the limit",
 	"a window over events ends at the last event",
+	"d counts events",
 }
 
 // noDay is earlier than every report. As a limit it keeps all of them.

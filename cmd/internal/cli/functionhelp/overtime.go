@@ -58,7 +58,7 @@ var overTime = group{
 			signature: "ago(x, 1y)",
 			summary:   "`x` one span earlier",
 			details: "It is missing if there is no report at that time. In a daily table, a span in `d` counts reports, that is, trading " +
-				"days.",
+				"days, unless the table holds events.",
 			example: onSample("assets", "ago(assets, 1y)"),
 		},
 		{

@@ -71,7 +71,9 @@ var marketPhrases = map[string][]string{
 		"argmin({D}, {months}, ties = first)", "score(last({d}, {days}))", "{E}", "{E}"},
 	// Numbers of the table of events.
 	"E": {"div.amount", "sum(div.amount, 1q)", "{fold}(div.amount, {months})", "count(div.amount > 2.5, 1y)", "ago(div.amount, 1d)",
-		"sum(div.amount, 2d, 1)", "div.amount within 30d", "sum(div.amount + {Q}, 6m)"},
+		"sum(div.amount, 2d, 1)", "div.amount within 30d", "sum(div.amount + {Q}, 6m)", "{fold}(div.amount, {days})",
+		"last(if(div.amount > 2.5, div.amount, missing), {days})", "ago(div.amount, 30d)",
+		"change(div.amount, {back})", "{smooth}(div.amount, {short})", "streak(div.amount > 0.55, 9d)"},
 	"Q": {"{bare}", "balance.assets", "{bare}", "balance.book", "{trail}({flow})", "{trail}({flow})", "{trail}({flow})", "({Q} + {Q})", "({Q} / balance.assets)",
 		"ttm(finance.revenue within 120d)", "yoy(finance.revenue within 1q)", "ago({Q}, 1q)", "ago({Q}, 1y)", "yoy({Q})", "qoq({Q})", "cagr({Q}, 2y)", "fy({Q})", "fy({Q})",
 		"of({key}, {Q})", "{fold}({Q}, {quarters})", "{fold}({Q}, {quarters})", "{smooth}({Q}, 2q)", "{pair}({Q}, {Q}, {quarters})", "quantile({Q}, {p}, {quarters})",
@@ -121,7 +123,7 @@ var marketPhrases = map[string][]string{
 	"A": {"ahead({D}, {back})", "ahead({D}, {back})", "ahead({D}, {back}) / px.close", "ahead({Q}, 1q)", "ahead({Q}, 1q)", "ahead({Q}, 1y)", "ahead({M}, 1m)",
 		"ahead({Q}, 1m)", "ago(ahead({D}, {back}), 2d)", "mean(ahead({D}, 2d), 5d, 1)", "ahead(ahead({D}, 1d), {back})", "sum(ahead({Q}, 1q), 3q, 1)",
 		"of({key}, ahead({D}, {back}))", "(px.close + ago(ahead({Q}, 1q) + px.close, 5d))", "rank(ahead({D}, 2d))", "days(report_date, ahead(report_date, 1q))",
-		"ahead(rank({D}), 2d)", "ahead(pct({Q}), 1q)"},
+		"ahead(div.amount, {back})", "ahead(rank({D}), 2d)", "ahead(pct({Q}), 1q)"},
 	// Spans that suit some tables and are errors in others.
 	"odd": {"ago(year, 1q)", "ago(finance.revenue, 1m)", "mean(finance.eps, 4m, 1)", "mean(year, 3d)", "ago(finance.revenue, 2d)", "ema(px.close, 1m)",
 		"cagr(px.close, 5d)", "mean(px.close, 5d, every = 2d)", "mean(px.close, 1y, every = 5d)", "max(px.close, 3d, 4)", `of("nobody", px.close)`, "ttm(px.volume)",

@@ -15,12 +15,12 @@ func (r row) ahead(s span) row {
 
 // after returns the report a span after the current one, or nil.
 func (r row) after(s span) *Report {
-	if s.unit != "d" {
+	if !r.countsReports(s) {
 		if r.cadence() == Daily && s.times(-1).before(r.report.Day) > r.world.LastDay(r.table) { // rule 44
 			return nil
 		}
 		later := r.before(s.times(-1))
-		if s.unit == "w" && later != nil && later.Day == r.report.Day {
+		if s.months() == 0 && later != nil && later.Day == r.report.Day {
 			return nil
 		}
 		return later

@@ -190,7 +190,7 @@ func (r row) before(s span) *Report {
 		return r.report
 	case s.unit == "d" && r.mistake == "d counts calendar days":
 		return r.onOrBefore(r.report.Day - s.n)
-	case s.unit == "d":
+	case r.countsReports(s):
 		if reports := r.series(); s.n < len(reports) {
 			return reports[s.n]
 		}
@@ -283,7 +283,7 @@ func (r row) other(t *term) row {
 	return r
 }
 
-// span is a length of time. The unit d means reports in a function, and days after "within".
+// span is a length of time. The unit d means days, unless row.countsReports says otherwise.
 type span struct {
 	n    int
 	unit string

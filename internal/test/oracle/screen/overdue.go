@@ -1,7 +1,5 @@
 package screen
 
-import "slices"
-
 // This file applies the limits of age to values (docs/reference/as-of.md, Overdue values).
 
 // overdue reports whether the current report of the row there, at which r enters a table, is too
@@ -42,13 +40,21 @@ func (r row) startsOverdue(t *term, zero row) bool {
 	return !r.world.has(t, lifts) && r.overdue(zero)
 }
 
-// markEvents makes each window of weeks, months, quarters or years over a table of events a window
-// with last. Inner windows come first, because they decide the clocks of those around them.
+// countsReports reports whether a span counts the reports of the stepped table, and not calendar
+// time.
+func (r row) countsReports(s span) bool {
+	ofEvents := r.world.HoldsEvents != nil && r.cadence() == Daily && r.world.HoldsEvents(r.table)
+	return s.unit == "d" && (!ofEvents || r.mistake == "d counts events")
+}
+
+// markEvents makes each window without every over a table of events a window with last, except for
+// the exponential means and for the function last with days. Inner windows come first, because they
+// decide the clocks of those around them.
 func (w *World) markEvents(t *term) {
 	for _, arg := range t.args {
 		w.markEvents(arg)
 	}
-	isCalendar := t.isWindow() && slices.Contains([]string{"w", "m", "q", "y"}, t.span.unit) && t.every.n == 0
+	isCalendar := t.isWindow() && t.every.n == 0 && t.what != "ema" && t.what != "rma" && (t.what != "last" || t.span.unit != "d")
 	if isCalendar && w.HoldsEvents != nil && w.HoldsEvents(w.finest(t)) {
 		t.last = true
 	}

@@ -134,7 +134,8 @@ func (r row) steps(t *term) []row {
 
 // isCalendarWindow reports whether a call covers all reports of a span.
 func (w *World) isCalendarWindow(t *term) bool {
-	return t.last || t.isWindow() && t.span.unit != "d" && t.every.n == 0 && w.Cadences[w.clock(t)] == Daily
+	daysOfEvents := t.what == "last" && w.HoldsEvents != nil && w.HoldsEvents(w.clock(t))
+	return t.last || t.isWindow() && (t.span.unit != "d" || daysOfEvents) && t.every.n == 0 && w.Cadences[w.clock(t)] == Daily
 }
 
 // windowReports returns the report of each step of a window, nil where there is none.
@@ -162,7 +163,7 @@ func (r row) windowReports(t *term) []*Report {
 	}
 	reports := make([]*Report, n)
 	for k := range reports {
-		if step.unit != "d" {
+		if !r.countsReports(step) {
 			reports[k] = r.before(step.times(k))
 		} else if k*step.n < len(series) {
 			reports[k] = series[k*step.n]

@@ -86,7 +86,8 @@ func (m *Moment) complete(c *model.Catalog, portfolio bool, clock Clock) {
 	if m.at == noLimit {
 		m.until = endOfTomorrow(clock.Now)
 	}
-	trades := portfolio || c.Table(m.own).Cadence == protocol.CadenceDay
+	// Monthly is true of daily tables too.
+	trades := portfolio || c.Table(m.own).Cadence.Monthly()
 	m.lagged = trades && m.known != noLimit && m.dayOfLimit(c, m.known) < dayOfTime(clock.Today)
 }
 
