@@ -24,7 +24,7 @@ func (r Reader) Returns(ctx context.Context, q *protocol.Returns, result *protoc
 // returns executes RETURNS, which is many requests on one root. On a shard any of them may need the
 // others, so the root must be held.
 func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
-	source := &backtestSource{run: func(part *request) error {
+	source := &backtestSource{root: &rt.Root, run: func(part *request) error {
 		if err := cmp.Or(sc.ctx.Err(), sc.query.Check()); err != nil {
 			return fmt.Errorf("the backtest did not finish: %w", err)
 		}
@@ -69,6 +69,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 
 // backtestSource implements backtest.Source.
 type backtestSource struct {
+	root     *model.Root
 	run      func(*request) error
 	prices   priceReader
 	splits   backtest.Splits

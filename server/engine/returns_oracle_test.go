@@ -3,6 +3,7 @@ package engine_test
 import (
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -36,6 +37,19 @@ func gappyPrices(rnd *rand.Rand, splitEvery int) *protocol.Put {
 		}
 	}
 	return p
+}
+
+// reuseTickers cuts gaps into the prices of some subjects, and returns listing dates at their ends.
+func reuseTickers(rnd *rand.Rand, prices *protocol.Put) (listings []protocol.SubjectUpdate) {
+	for i := 0; i < 14; i += 3 {
+		listed := 30 + rnd.IntN(60)
+		prices.Reports = slices.DeleteFunc(prices.Reports, func(r protocol.Report) bool {
+			return r.Subject == splitKey(i) && r.ReportDate > splitDay(listed-12-i) && r.ReportDate < splitDay(listed)
+		})
+		listings = append(listings, protocol.SubjectUpdate{Set: protocol.FieldListingDate,
+			Subject: protocol.Subject{Key: splitKey(i), ListingDate: string(protocol.AppendDay(nil, splitDay(listed)))}})
+	}
+	return listings
 }
 
 func randomReturns(rnd *rand.Rand) *protocol.Returns {
@@ -104,6 +118,7 @@ func TestBacktestsTradeAsTheOracle(t *testing.T) {
 		}
 		// Random prices often jump by the ratio of a split, so most histories have few splits.
 		prices := gappyPrices(rnd, []int{110, 110, 31}[seed%3])
+		categories.Subjects = append(categories.Subjects, reuseTickers(rnd, prices)...)
 		for i, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: tables}}, {Put: prices}, {Subjects: categories}} {
 			_, errShards := shards.Apply(w)
 			_, errCold := cold.Apply(w)

@@ -2,11 +2,13 @@ package engine
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
 // priceReader passes the rows of a period to a backtest, one subject at a time. Stored prices of
@@ -19,7 +21,7 @@ type priceReader struct {
 
 func (b *backtestSource) Prices(q *protocol.Period, visit func(*backtest.Prices)) error {
 	r := &b.prices
-	r.visit, q.Adjusted = visit, b.splits.Applied
+	r.visit, q.Adjusted = b.markingRelisted(q.Table, visit), b.splits.Applied
 	if err := b.run(&request{op: protocol.OpPeriod, message: q, response: &r.result, prices: r}); err != nil {
 		return err
 	}
@@ -32,9 +34,26 @@ func (b *backtestSource) Prices(q *protocol.Period, visit func(*backtest.Prices)
 		for row := from; row < to; row++ {
 			p.Dates, p.Values = append(p.Dates, r.result.Heads[row].ReportDate), append(p.Values, r.result.Value(row, 0))
 		}
-		visit(p)
+		r.visit(p)
 	}
 	return nil
+}
+
+// markingRelisted returns a function that sets Prices.Relisted for the prices of a table, and then
+// calls visit.
+func (b *backtestSource) markingRelisted(table string, visit func(*backtest.Prices)) func(*backtest.Prices) {
+	catalog := b.root.Catalog()
+	if slot, ok := catalog.Find(table); !ok || catalog.Table(slot).Cadence != protocol.CadenceDay {
+		return visit
+	}
+	return func(p *backtest.Prices) {
+		if number, ok := b.root.Find(p.Subject); ok {
+			if relisting := b.root.RelistingAmong(number, p.Dates); relisting != model.NoRelisting {
+				p.Relisted = slices.IndexFunc(p.Dates, func(date int64) bool { return date < relisting })
+			}
+		}
+		visit(p)
+	}
 }
 
 // begin returns the empty prices of a subject.

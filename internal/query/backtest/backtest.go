@@ -43,6 +43,9 @@ type Prices struct {
 	Subject string
 	Dates   []int64 // in seconds
 	Values  []float64
+	// Relisted is the number of leading rows that belong to a later company with the same ticker as
+	// the other rows. It is 0 if all rows belong to one company.
+	Relisted int
 }
 
 // ErrNoIndicator is the error of Source.Prices for a name that does not select one indicator.

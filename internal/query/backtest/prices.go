@@ -28,10 +28,11 @@ func (r *run) priceBenchmark() error {
 	if key == "" || len(r.periods) == 0 {
 		return nil
 	}
-	err := r.readPrices(r.q.Price, []string{key}, dayRange(r.firstDay, r.lastDay), func(_ string, h *history) {
-		jumps := h.jumps()
+	err := r.readPrices(r.q.Price, []string{key}, dayRange(r.firstDay, r.lastDay), func(_ string, all *history) {
+		jumps := all.jumps()
 		for i := range r.periods {
 			p := &r.periods[i]
+			h := all.boughtIn(p, r.q.ZeroIsLoss)
 			t := r.hold(key, h, p)
 			found = found || t.note != NotBought
 			isLoss := t.endsAtZero && r.q.ZeroIsLoss
@@ -84,11 +85,11 @@ func (r *run) readHistories(name string, keys []string, first, last int64, visit
 	return nil
 }
 
-func (r *run) priceSubject(key string, h *history) {
-	s, jumps := &r.subjects[r.byKey[key]], h.jumps()
+func (r *run) priceSubject(key string, all *history) {
+	s, jumps := &r.subjects[r.byKey[key]], all.jumps()
 	for _, at := range s.holdings {
 		p := &r.periods[at.period]
-		held := &p.holdings[at.index]
+		held, h := &p.holdings[at.index], all.boughtIn(p, r.q.ZeroIsLoss)
 		held.trade = r.hold(key, h, p)
 		r.held += p.moves.add(p, h, &held.trade, held.weight)
 		r.noteJumps(key, jumps, &held.trade, true)
@@ -96,7 +97,7 @@ func (r *run) priceSubject(key string, h *history) {
 	at := s.first
 	for range s.matches {
 		p := &r.periods[at.period]
-		m := &p.matches[at.index]
+		m, h := &p.matches[at.index], all.boughtIn(p, r.q.ZeroIsLoss)
 		earned, ok := h.plainReturn(p)
 		if !ok || p.lacks == noPrices || len(jumps) > 0 && len(r.splits.Ratios) > 0 {
 			t := r.hold(key, h, p)
@@ -160,6 +161,11 @@ func (h *history) read(p *Prices) {
 	}
 	slices.Reverse(quotes)
 	h.quotes = quotes
+	if n := p.Relisted; n > 0 {
+		h.companies = new([2]history)
+		h.companies[0].read(&Prices{Dates: p.Dates[n:], Values: p.Values[n:]})
+		h.companies[1].read(&Prices{Dates: p.Dates[:n], Values: p.Values[:n]})
+	}
 }
 
 // aboutPrice names the field price in an error that the request has caused.

@@ -29,6 +29,20 @@ type history struct {
 	quotes []quote                  // the positive ones, at most one a day, oldest first
 	zero   protocol.Optional[int64] // the day of the first 0 that follows all of them
 	near   int                      // the result of the last search
+	// companies divides the prices between the earlier and the later company of a reused ticker. It
+	// is nil for any other subject.
+	companies *[2]history
+}
+
+// boughtIn returns the prices of the company that a period buys, so that no trade joins two.
+func (h *history) boughtIn(p *period, zeroIsLoss bool) *history {
+	switch {
+	case h.companies == nil:
+		return h
+	case h.companies[0].hold(p, zeroIsLoss).note != NotBought:
+		return &h.companies[0]
+	}
+	return &h.companies[1]
 }
 
 // trade is a purchase and its sale.

@@ -45,6 +45,9 @@ var MistakesAsOf = []string{
 	"within does not lift the limit",
 	"a window over events ends at the last event",
 	"d counts events",
+	"steps join two companies",
+	"steps stop at any listing date",
+	"a company has a report on its listing date",
 }
 
 // noDay is earlier than every report. As a limit it keeps all of them.

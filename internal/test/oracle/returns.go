@@ -226,12 +226,16 @@ type exchange struct {
 	prices map[string]map[int]float64 // by subject and day; positive or 0
 	ratios map[string]map[int]float64 // It has the ratios of splits, by subject and day.
 	days   []int                      // trading days, ascending
+	// relisted has the first day of each subject's later company, or noDay.
+	relisted map[string]int
 }
 
 func (m *Model) exchangeOf(q *protocol.Returns) (*exchange, error) {
 	table, id, _ := strings.Cut(q.Price, ".")
 	x, open := &exchange{q: q, prices: map[string]map[int]float64{}, ratios: map[string]map[int]float64{}}, map[int]bool{}
+	x.relisted = map[string]int{}
 	for key := range m.subjects {
+		x.relisted[key] = m.relistingDay(m.tableNamed(table), key)
 		var r protocol.Result
 		if err := m.Period(&protocol.Period{View: protocol.View{Table: table, IDs: []string{id, "split"}}, Subjects: []string{key}, Adjusted: true}, &r); err != nil {
 			return nil, err
@@ -270,8 +274,9 @@ func (e *exchange) tradingDay(date int) (day int, ok bool) {
 	return date, true
 }
 
-// priced returns the days on which a subject has a price that counts, and the later ones with 0.
-func (e *exchange) priced(key string) (days, zeros []int) {
+// priced returns the days on which a subject's earlier or later company has a price that counts,
+// and the later days with 0.
+func (e *exchange) priced(key string, earlier bool) (days, zeros []int) {
 	last := dayNumber(e.q.Dates[len(e.q.Dates)-1])
 	if day, ok := e.tradingDay(last); ok || e.q.Delay.Or(1) == 0 {
 		last = max(last, day)
@@ -279,6 +284,9 @@ func (e *exchange) priced(key string) (days, zeros []int) {
 		last = day + 5
 	}
 	for _, day := range slices.Sorted(maps.Keys(e.prices[key])) {
+		if earlier != (day < e.relisted[key]) {
+			continue
+		}
 		if day <= last && e.prices[key][day] > 0 {
 			days, zeros = append(days, day), nil
 		} else if day <= last {
@@ -315,10 +323,19 @@ func (e *exchange) trades(r *protocol.ScreenResult, period int) (trades []Trade,
 	return trades, keys
 }
 
+// trade returns the trade of a subject's earlier company if that can be bought, or else that of its
+// later or only company.
 func (e *exchange) trade(key string, period int) Trade {
+	if t := e.tradeCompany(key, true, period); t.Note != "not_bought" {
+		return t
+	}
+	return e.tradeCompany(key, false, period)
+}
+
+func (e *exchange) tradeCompany(key string, earlier bool, period int) Trade {
 	from, end, sale, _ := e.span(period)
 	to := dayNumber(e.q.Dates[period+1])
-	days, zeros := e.priced(key)
+	days, zeros := e.priced(key, earlier)
 	lost := e.q.ZeroIsLoss && len(zeros) > 0
 	bought, ok := e.timely(days, from)
 	note := ""

@@ -103,7 +103,7 @@ type historyKey struct {
 func (s *screened) history(key string, id historyKey) *history {
 	t := s.tableOf(id.table)
 	h := &history{screened: s, key: key, of: t, stored: s.model.reportsOf(t, key), splits: s.splits(t, key, math.MinInt, s.world.Day),
-		delayed: s.delays(t), views: map[[2]int][]*screen.Report{}}
+		delayed: s.delays(t), relisted: s.model.relistingDay(t, key), views: map[[2]int][]*screen.Report{}}
 	if shares := s.model.Shares; shares != nil {
 		h.splits, h.laterSplits = s.splits(t, key, math.MinInt, shares.day), s.splits(t, key, shares.day+1, math.MaxInt)
 	}
@@ -171,8 +171,10 @@ type history struct {
 	of      *protocol.Table
 	stored  []protocol.Report
 	delayed bool // its undated reports are known late
-	splits  map[int]float64
-	views   map[[2]int][]*screen.Report // by the numbers of stored reports that each limit of a cut admits
+	// relisted is the first day of a later company, or noDay.
+	relisted int
+	splits   map[int]float64
+	views    map[[2]int][]*screen.Report // by the numbers of stored reports that each limit of a cut admits
 
 	laterSplits map[int]float64 // after the query's date; only in hindsight and in adjusted rows
 }
@@ -205,6 +207,9 @@ func (h *history) report(r *protocol.Report, c *calendar) *screen.Report {
 	out := &screen.Report{Texts: map[string]string{"report_type": r.Type, "period": r.Period},
 		Day: dayNumber(r.ReportDate), Second: int(r.ReportDate - protocol.DayStart(r.ReportDate)), Year: int(headOf(r).Year)}
 	c.place(r, out)
+	if out.Day < h.relisted {
+		out.Series = "earlier company: " + out.Series
+	}
 	if r.DeclareDate.Given {
 		out.Declare = new(dayNumber(r.DeclareDate.Seconds))
 	}

@@ -34,6 +34,7 @@ var changes = []change{
 	{"deleted series", 1, func(m *market) { m.write(&protocol.Delete{Table: m.someTable(), Subjects: m.someKeys()}) }},
 	{"deleted reports", 2, (*market).deleteReports},
 	{"attributes", 1, func(m *market) { m.describe(m.someKeys(), protocol.Instant{}) }},
+	{"listing dates", 2, (*market).relist},
 	{"dated attributes", 2, (*market).describeFromADay},
 	{"a subject is hidden or shown", 1, (*market).hide},
 	{"the catalog", 1, (*market).changeCatalog},
@@ -162,6 +163,20 @@ func (m *market) deleteReports() {
 func (m *market) describeFromADay() {
 	day := oneOf(m.rnd, m.today.Load()+1, m.lastBar-m.rnd.Int64N(6))
 	m.describe(m.someKeys(), protocol.At(startOf(day)))
+}
+
+// relist gives subjects a listing date at the end of the gap in their prices, so that their windows
+// stop there.
+func (m *market) relist() {
+	put, undo := new(protocol.PutSubjects), new(protocol.PutSubjects)
+	for _, key := range append([]string{benchmark}, m.keys[:listedKeys]...)[m.rnd.IntN(2):] {
+		update := protocol.SubjectUpdate{Subject: protocol.Subject{Key: key}, Set: protocol.FieldListingDate}
+		undo.Subjects = append(undo.Subjects, update)
+		update.ListingDate = string(protocol.AppendDay(nil, startOf(firstDay-9)))
+		put.Subjects = append(put.Subjects, update)
+	}
+	m.write(put)
+	m.undo = undo
 }
 
 func (m *market) hide() {

@@ -34,7 +34,7 @@ var formulas = map[string][]string{
 	},
 	"px": {
 		"pe = close / ttm(finance.eps)", "pb = close / finance.book", `usd = close * of(tag("currency"), fx.rate)`,
-		`relative = close / of("index", close)`, "trend = mean(close, 5d, 1)", "turnover = sum(volume, 3d, 1)",
+		`relative = close / of("index", close)`, "trend = mean(close, 5d, 1)", "turnover = sum(volume, 8d, 1)",
 		`place = pct(close, by = tag("sector"))`, "cheap = rank(pe)", "peak = pct(max(rank(volume), 2d, 1))",
 		"recent = finance.sales within 90d", "ps = close / finance.sales", "earned = sq(finance.eps) / close",
 		"float = finance.book / volume", `euros = close / of("fx:A", fx.rate)`,

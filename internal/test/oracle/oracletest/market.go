@@ -26,6 +26,8 @@ type market struct {
 	zoned bool
 	// paysOnce is set if each subject begins with a single dividend.
 	paysOnce bool
+	// listings holds the listing date of each subject whose ticker was reused.
+	listings []protocol.SubjectUpdate
 }
 
 const oneDay = protocol.SecondsPerDay
@@ -91,6 +93,9 @@ func (m *market) setup(idle int) []*protocol.Write {
 			m.slowPrices(key, puts["px"])
 		} else {
 			m.prices(key, i == 0, puts["px"], puts["funds"])
+		}
+		if m.oneIn(3) {
+			subjects.Subjects = append(subjects.Subjects, m.reuseTicker(key, puts["px"], puts["funds"]))
 		}
 		m.months(key, puts["macro"])
 		m.dividends(key, i == 0, puts["div"])
@@ -293,6 +298,9 @@ func (m *market) months(key string, macro *protocol.Put) {
 func (m *market) change() *protocol.Write {
 	if m.oneIn(4) {
 		return m.changeOfAge()
+	}
+	if len(m.listings) > 0 && m.oneIn(6) {
+		return m.changeOfListing()
 	}
 	key, p := among(m, m.keys...), &protocol.Put{Table: "px"}
 	recent := m.last - m.rnd.Int64N(12)*oneDay

@@ -50,8 +50,9 @@ func (r *Root) Today() int64 { return r.today }
 // Types returns the report types by number.
 func (r *Root) Types() []string { return r.types }
 
-// YearEndVersion returns the draft that last changed a fiscal year end.
-func (r *Root) YearEndVersion() uint64 { return r.yearEnds }
+// StepVersion returns the draft that last changed an attribute on which the steps of functions over
+// time depend: a fiscal year end or a listing date.
+func (r *Root) StepVersion() uint64 { return r.stepEdit }
 
 // Changes returns how often a series has been set since loading.
 func (t *Table) Changes() uint64 { return t.changes }

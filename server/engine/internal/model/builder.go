@@ -158,12 +158,14 @@ func (b *Builder) SetSubject(n uint32, s *protocol.Subject, versions []protocol.
 		s = t.At(b.next.today)
 	}
 	chunk, row := b.ownSubject(n), int(n&ChunkMask)
+	listingDay := listingDayOf(s)
 	if before := chunk.all[row]; before != nil {
 		b.next.subjectBytes -= subjectBytes(before)
-		if before.FiscalYearEnd != s.FiscalYearEnd {
-			b.next.yearEnds = b.next.draft
+		if before.FiscalYearEnd != s.FiscalYearEnd || chunk.listingDays[row] != listingDay {
+			b.next.stepEdit = b.next.draft
 		}
 	}
+	chunk.listingDays[row] = listingDay
 	b.next.subjectBytes += subjectBytes(s)
 	chunk.put(row, s)
 	chunk.noteStatus(row, t)
@@ -177,7 +179,7 @@ func (b *Builder) setTimeline(n uint32, t *Timeline) {
 		return
 	}
 	if before.datesYearEnd() || t.datesYearEnd() {
-		b.next.yearEnds = b.next.draft
+		b.next.stepEdit = b.next.draft
 	}
 	b.next.subjectBytes += t.bytes() - before.bytes()
 	b.next.dated = b.next.dated.put(n, t, b.ownTimelines)

@@ -49,7 +49,7 @@ type Root struct {
 	draft        uint64    // the number of the draft that it was; roots of one draft have the same data
 	subjects     []*subjectChunk
 	subjectEdits []uint64           // of each chunk: the number of the draft that changed it last
-	yearEnds     uint64             // the same of the fiscal year end of any subject that had one, or none
+	stepEdit     uint64             // see StepVersion
 	all          Members            // every subject in key order
 	topics       map[string]Members // topic -> its visible subjects in key order
 	dated        *datedSubjects     // versions of the subjects' attributes
@@ -85,6 +85,8 @@ type subjectChunk struct {
 	hashSlots [ChunkRows]uint16 // only in a share
 
 	everDelisted expr.Bits
+	// listingDays holds the listingDayOf each subject.
+	listingDays [ChunkRows]int32
 }
 
 // keyPadding lets four keys fill a cache line, so that none lies across two: Go's allocator puts 8

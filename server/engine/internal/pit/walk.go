@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
@@ -56,6 +57,8 @@ type walker struct {
 	group   int32
 	// cursor is the subject's series in out.table.
 	cursor series.Cursor
+	// company limits the steps in that series (walk_relisted.go).
+	company company
 	// searches counts the searches of onOrBefore in this series. See searchesBeforeCheck.
 	searches int
 	// regular is true if the whole series was checked, and is regular. See series.Cursor.Regular.
@@ -70,6 +73,8 @@ type walker struct {
 	// separately, and is filled only by walkLanes.
 	startRanges []startRange
 	starts      []windowStart
+	// earlierStarts is the buffer of walkCompanies.
+	earlierStarts []startRange
 	// unsorted is the buffer of sortStarts.
 	unsorted []windowStart
 	// cells holds the position of the report in each cell of the current lane.
@@ -102,6 +107,7 @@ func (w *walker) begin(outer *steps, spec *expr.Walk, wanted []bool) {
 	w.reader, w.outer, w.spec, w.wanted = outer.reader, outer, spec, wanted
 	w.inheritsView = !spec.OtherFlows && spec.Last.N == 0
 	w.lastViews.row = -1
+	w.company = wholeSeries
 	w.out.reset(w.reader, nil)
 	if spec.Table != expr.NoTable {
 		w.out.table = w.reader.Table(spec.Table)
@@ -119,11 +125,17 @@ func (w *walker) end() {
 	w.out.block.spare = Table{}
 }
 
-// tableInView returns the table of the walk under the limits of a view. The result is valid until
-// w.spare is reused.
+// tableInView returns the table of the walk under the limits of a view, without the reports before
+// w.company. The result is valid until w.spare is reused.
 func (w *walker) tableInView(view int32) *Table {
 	v := &w.out.views[view]
-	return w.out.table.withLimits(v.to, v.known, &w.spare)
+	table := w.out.table.withLimits(v.to, v.known, &w.spare)
+	if w.company.since > table.From {
+		w.spare = *table
+		table = &w.spare
+		table.From, table.Newest, table.Shown = w.company.since, false, nil
+	}
+	return table
 }
 
 // walkGroup adds the steps and the windows of one group. row is the index of the group's first row.
@@ -153,6 +165,16 @@ func (w *walker) walkGroup(runs []stepRun, row int32) {
 	w.regular = false
 	w.index.positions = w.index.positions[:0]
 	w.findStarts(runs, row)
+	if relisting := w.relisting(); relisting == model.NoRelisting {
+		w.walkStarts()
+	} else {
+		w.walkCompanies(relisting)
+	}
+	w.cursor.Release()
+}
+
+// walkStarts adds the steps and the windows of the rows in w.startRanges.
+func (w *walker) walkStarts() {
 	switch {
 	case len(w.startRanges) == 0:
 		// No row has a step 0.
@@ -167,7 +189,6 @@ func (w *walker) walkGroup(runs []stepRun, row int32) {
 			w.walkLanes()
 		}
 	}
-	w.cursor.Release()
 }
 
 // anyWanted reports whether any row of a group needs a window.

@@ -37,7 +37,8 @@ func (w *walker) walkAhead() {
 		for i := range s.length {
 			stepZero := w.cursor.Report(int(s.position + i))
 			position := w.stepAhead(unlimited, s.view, int(s.position+i))
-			if position < 0 {
+			// A negative position means no report, and any other that fails is the later company's.
+			if position < w.company.newest {
 				continue
 			}
 			months, _ := unlimited.Rules().Months(stepZero.Type())

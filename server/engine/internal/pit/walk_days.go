@@ -30,10 +30,10 @@ const searchesBeforeCheck = 16
 
 // onOrBefore returns the position of the newest visible report up to a day. It considers only
 // reports of the same sequence as stepZero. It returns noReport if the report is more than
-// maxDaysEarlier days older than the day, and pastHistory if the series begins after the day.
+// maxDaysEarlier days older than the day, and pastHistory if the company begins after the day.
 func (w *walker) onOrBefore(table *Table, stepZero series.Report, day int64) int {
 	w.near = w.cursor.SearchNear(min(table.To, EndOfDay(day)), w.near)
-	if w.near == w.cursor.Len() {
+	if w.near == w.cursor.Len() || EndOfDay(day) < w.company.since {
 		return pastHistory
 	}
 	w.searches++
@@ -142,7 +142,7 @@ func (w *walker) walkRegular() bool {
 	// Each window must be a range of adjacent reports. A counted window is such a range if its
 	// steps are one report apart, or if it has only one step.
 	windowsAreRanges := dated || spec.Reports != 0 && (spec.Reports <= 1 || spec.Count <= 1)
-	if !windowsAreRanges || out.table.From != series.Earliest {
+	if !windowsAreRanges || max(out.table.From, w.company.since) != series.Earliest {
 		return false
 	}
 	// Find the range of positions [newest, oldest] that holds step 0 of all rows.

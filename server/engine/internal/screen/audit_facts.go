@@ -82,7 +82,7 @@ func (c chunkFacts) MayHave(t *pit.Table, trait *notices.Trait) bool {
 	version := u.Root.UniverseVersion([]int{t.Slot}, series.Latest)
 	var buffer [96]byte
 	key := append(buffer[:0], trait.Name...)
-	for _, n := range [...]uint64{u.Root.Epoch(), u.Root.Catalog().Edition(), u.Root.YearEndVersion(), uint64(t.Slot), version} {
+	for _, n := range [...]uint64{u.Root.Epoch(), u.Root.Catalog().Edition(), u.Root.StepVersion(), uint64(t.Slot), version} {
 		key = binary.LittleEndian.AppendUint64(key, n)
 	}
 	found, err := u.service.traits.get(key, func() (found bool, _ error) {

@@ -83,7 +83,7 @@ func (cl *columnLookup) column(table *pit.Table, id derivedID, inputs *expr.Inpu
 			epoch:     rt.Epoch(),
 			slot:      table.Slot,
 			catalog:   rt.Catalog().Edition(),
-			yearEnds:  rt.YearEndVersion(),
+			steps:     rt.StepVersion(),
 			shared:    shared,
 			manyDates: cl.dates.manyDates && id.isComputed(),
 			live:      lookup.live,

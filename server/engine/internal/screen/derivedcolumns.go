@@ -67,8 +67,8 @@ type derivedKey struct {
 	slot int
 	// catalog is the edition of the catalog.
 	catalog uint64
-	// yearEnds is model.Root.YearEndVersion, which changes with the subjects' fiscal years.
-	yearEnds uint64
+	// steps is model.Root.StepVersion, which changes with the fiscal years and the listing dates.
+	steps uint64
 	// shared encodes the inputs that all subjects share, among them the limits of each table; see
 	// resolveInputs.
 	shared string

@@ -43,6 +43,7 @@ func (e *encoder) seal(rows *Series, from, end int) block {
 // that differ only in their heads share it.
 type directory struct {
 	blocks    []block
+	oldest    int64 // report date of the last report
 	count     int32 // reports
 	values    int32 // that are not missing
 	evicted   int32 // blocks
@@ -74,6 +75,7 @@ func (d *directory) total() {
 		run.day = protocol.DayStart(b.oldest)
 		d.intraday = d.intraday || b.intraday || i > 0 && TimesOfOneDay(d.blocks[i-1].oldest, b.first.Date)
 		d.types |= b.types
+		d.oldest = b.oldest
 		b.start = d.count
 		d.count += int32(b.count)
 		d.values += b.values

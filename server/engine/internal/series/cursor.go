@@ -45,6 +45,14 @@ func (c Cursor) Date(i int) int64 {
 	return c.sealedDate(i)
 }
 
+// Oldest returns the report date at the last position. It touches no block.
+func (c Cursor) Oldest() int64 {
+	if d := c.s.sealed; d != nil {
+		return d.oldest
+	}
+	return c.s.date(int(c.s.count) - 1)
+}
+
 // Report returns the metadata at position i.
 func (c Cursor) Report(i int) Report {
 	if c.inHead(i) {

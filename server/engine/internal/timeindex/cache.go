@@ -75,7 +75,7 @@ type name struct {
 type key struct {
 	name
 	epoch, catalog uint64
-	yearEnds       uint64 // only of results
+	steps          uint64 // only of results
 }
 
 // partSet is one kind of part for all chunks of a table. It is the unit of eviction.

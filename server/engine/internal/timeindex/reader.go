@@ -81,7 +81,7 @@ func (r *Reader) set(n name, create bool) *partSet {
 	}
 	k := key{name: n, epoch: r.root.Epoch(), catalog: r.root.Catalog().Version()}
 	if n.kind == resultsKind {
-		k.yearEnds = r.root.YearEndVersion()
+		k.steps = r.root.StepVersion()
 	}
 	s := r.cache.find(&k, r.root.ChunkCount(), !r.counted)
 	r.counted = true
