@@ -69,7 +69,9 @@ var Settings = []Setting{
 	},
 	{
 		Key: "forecasts", Title: "Forecasts",
-		Help: "`true` if queries without a date see the reports of a daily table that are dated in the future", Choices: []string{"false", "true"},
+		Help: "`true` if a monthly or quarterly table holds estimates, " +
+			"or if queries without a date see the future reports of a daily table",
+		Choices: []string{"false", "true"},
 		value: func(t *protocol.Table) any { return Flag{Set: &t.Forecasts, Clear: &t.NoForecasts} },
 	},
 }

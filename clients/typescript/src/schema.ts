@@ -1990,7 +1990,7 @@ export interface components {
             rows_table?: string;
             /** @description A report is overdue, and no longer current in screens, if it is older than this span: 30d, 6m, 2q, 1y or never; absent = twice the usual interval of the reports of a subject, and at least 14 days in a daily table, 3 months in a monthly one and otherwise 550 days; no limit in a table of events */
             overdue?: string;
-            /** @description True if queries without a date see the reports of a daily table that are dated in the future; absent = false */
+            /** @description True if a monthly or quarterly table holds estimates, or if queries without a date see the future reports of a daily table; absent = false */
             forecasts?: boolean;
             /** @description Absent = none */
             calendars?: components["schemas"]["Calendar"][];
@@ -2042,7 +2042,7 @@ export interface components {
             rows_table?: string;
             /** @description A report is overdue, and no longer current in screens, if it is older than this span: 30d, 6m, 2q, 1y or never; none = twice the usual interval of the reports of a subject, and at least 14 days in a daily table, 3 months in a monthly one and otherwise 550 days; no limit in a table of events */
             overdue?: string;
-            /** @description True if queries without a date see the reports of a daily table that are dated in the future */
+            /** @description True if a monthly or quarterly table holds estimates, or if queries without a date see the future reports of a daily table */
             forecasts?: boolean;
             /** @description Replaces all calendars of the table; an empty list removes them */
             calendars?: components["schemas"]["Calendar"][];

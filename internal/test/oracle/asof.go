@@ -192,18 +192,27 @@ func (s *screened) knownReports(t *protocol.Table, stored []protocol.Report, lim
 	if s.step.hindsight {
 		knownAt = protocol.Instant{}
 	}
-	byDays := knownAt.Given && isTimeOfDay(knownAt.Seconds) && s.purpose < OfRanking && !s.model.mistakes("a time of day sees its day's close")
 	limit = earlier(limit, s.step.knownBy)
+	var date protocol.Instant
+	if s.readsEstimates(t) && !s.model.mistakes("the date does not limit the revisions of estimates") {
+		if date = s.step.until; !s.step.hindsight {
+			date = earlier(date, s.q.At)
+		}
+	}
 	return slices.DeleteFunc(slices.Clone(stored), func(r protocol.Report) bool {
 		from := publicFrom(&r, delays)
-		switch {
-		case limit.Given && from > limit.Seconds:
-			return true
-		case byDays && isDay(from):
-			return !s.isOver(t, dayNumber(from), knownAt.Seconds)
-		}
-		return knownAt.Given && from > knownAt.Seconds
+		return limit.Given && from > limit.Seconds || s.isUnknown(t, from, knownAt) || s.isUnknown(t, from, date)
 	})
+}
+
+// isUnknown reports whether a limit, which may be absent, hides what a table has published at a
+// time.
+func (s *screened) isUnknown(t *protocol.Table, from int64, limit protocol.Instant) bool {
+	byDays := limit.Given && isTimeOfDay(limit.Seconds) && s.purpose < OfRanking && !s.model.mistakes("a time of day sees its day's close")
+	if byDays && isDay(from) {
+		return !s.isOver(t, dayNumber(from), limit.Seconds)
+	}
+	return limit.Given && from > limit.Seconds
 }
 
 // isOver reports whether a day of a table is over at a time.

@@ -195,7 +195,7 @@ func (e *exchange) value(equity map[int]float64, holdings []Trade, period int) {
 			case t.Note == "not_bought":
 			case day == last || day == int(t.Sold):
 				earned[i], listed = t.Return, true
-			case prices[day] > 0:
+			case prices[day] > 0 && (day < e.relisted[t.Subject]) == (int(t.Bought) < e.relisted[t.Subject]):
 				earned[i], listed = prices[day]/prices[int(t.Bought)]-1, true
 			}
 			value += t.Weight * earned[i]

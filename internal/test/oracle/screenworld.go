@@ -24,6 +24,7 @@ func (s *screened) openWorld() {
 	if !s.model.mistakes("a window over events ends at the last event") {
 		s.world.HoldsEvents = s.holdsEvents
 	}
+	s.describeEstimates()
 	if s.world.OnDay = s.onDay(nil); s.sections == nil {
 		s.sections = map[sectionKey]*screen.World{}
 	}
@@ -68,10 +69,10 @@ func (s *screened) lastDay(table string) int {
 	return dayNumber(newest)
 }
 
-// describe makes the universe: those of the subjects that have a visible report.
+// describe makes the universe: those of the subjects that have a current report.
 func (s *screened) describe(keys []string) {
 	for _, key := range keys {
-		if of := s.subject(key); of != nil && len(of.History("", screen.Uncut)) > 0 {
+		if of := s.subject(key); of != nil && s.world.HasCurrent(of) {
 			s.world.Subjects = append(s.world.Subjects, of)
 		}
 	}
@@ -141,7 +142,9 @@ func (s *screened) visible(t *protocol.Table, known []protocol.Report) []*protoc
 		types, span = nil, protocol.Range{}
 	}
 	reports := within(countingAmong(t, known, types, protocol.Instant{}), span)
-	reports = within(reports, protocol.Range{To: s.atIn(t)})
+	if !s.readsEstimates(t) {
+		reports = within(reports, protocol.Range{To: s.atIn(t)})
+	}
 	newestFirst(reports)
 	return reports
 }

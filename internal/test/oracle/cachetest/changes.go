@@ -25,6 +25,7 @@ var changes = []change{
 	{"exchange rates", 1, func(m *market) { m.quoteRates(m.lastBar - m.rnd.Int64N(3)) }},
 	{"corrected prices", 2, (*market).correctPrices},
 	{"statements", 2, func(m *market) { m.file(m.someKeys(), m.rnd.IntN(4)-1, true) }},
+	{"estimates", 1, (*market).estimate},
 	{"an announcement", 3, (*market).announce},
 	{"a stray subject", 8, (*market).addStray},
 	{"new subjects", 1, (*market).addSubjects},
@@ -83,6 +84,22 @@ func (m *market) correctPrices() {
 		put.Reports = append(put.Reports, r)
 	}
 	m.write(put)
+}
+
+// estimate makes the statements a table of estimates, whose nearest period ends today. The next
+// period becomes current without a write, unless the setting is reverted first.
+func (m *market) estimate() {
+	put := &protocol.Put{Table: "finance"}
+	for _, key := range m.keys[:listedKeys] {
+		put.Reports = append(put.Reports, protocol.Report{Subject: key, Type: "Q", ReportDate: startOf(m.today.Load()),
+			DeclareDate: m.recentDeclaration(), Values: []float64{m.number(), m.number(), m.number()}})
+	}
+	m.write(put)
+	m.file(m.keys, -2, true)
+	m.write(&protocol.PutTables{Tables: []protocol.Table{{Name: "finance", Forecasts: true}}})
+	if m.rnd.IntN(2) == 0 {
+		m.undo = &protocol.PutTables{Tables: []protocol.Table{{Name: "finance", NoForecasts: true}}}
+	}
 }
 
 // announce writes a split that is dated in the future, but was declared in the past.

@@ -66,6 +66,7 @@ func marketTables() []protocol.Table {
 func (m *market) setup(idle int) []*protocol.Write {
 	writes := []*protocol.Write{{Tables: &protocol.PutTables{Tables: marketTables()}}, m.settings(), m.zones(), m.ageSettings()}
 	m.paysOnce = m.oneIn(6)
+	forecasts := writes[len(writes)-1].Tables.Tables
 	subjects := &protocol.PutSubjects{}
 	puts := map[string]*protocol.Put{}
 	for _, t := range marketTables() {
@@ -98,6 +99,11 @@ func (m *market) setup(idle int) []*protocol.Write {
 			subjects.Subjects = append(subjects.Subjects, m.reuseTicker(key, puts["px"], puts["funds"]))
 		}
 		m.months(key, puts["macro"])
+		for _, t := range forecasts {
+			if t.Forecasts && slices.Contains([]string{"finance", "balance", "macro"}, t.Name) {
+				m.estimates(key, yearEnd, puts[t.Name])
+			}
+		}
 		m.dividends(key, i == 0, puts["div"])
 		if m.oneIn(8) {
 			table := among(m, "px", "px", "funds", "div", "finance")

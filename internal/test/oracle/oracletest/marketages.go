@@ -77,6 +77,28 @@ func (m *market) dividends(key string, pays bool, div *protocol.Put) {
 	}
 }
 
+// estimates adds reports that are declared, and revised, before their periods end. Some have no
+// declare date.
+func (m *market) estimates(key string, yearEnd int, p *protocol.Put) {
+	for month, last := 28, among(m, 36, 38, 42, 48); month <= last; month++ {
+		if (month-yearEnd)%3 != 0 && p.Table != "macro" {
+			continue
+		}
+		r := protocol.Report{Subject: key, ReportDate: monthEnd(month)}
+		for range m.rnd.IntN(4) {
+			r.DeclareDate = protocol.At(min(r.ReportDate, m.last) - m.rnd.Int64N(among[int64](m, 8, 50, 300))*oneDay)
+			if month > 38 && m.oneIn(12) {
+				r.DeclareDate = protocol.Instant{}
+			}
+			r.Values = []float64{m.amount()}
+			if p.Table != "macro" {
+				r.Values = append(r.Values, m.amount(), m.amount())
+			}
+			p.Reports = append(p.Reports, r)
+		}
+	}
+}
+
 // futureReport returns a report with a mistyped year, which may have been declared already.
 func (m *market) futureReport(key string) protocol.Report {
 	return protocol.Report{Subject: key, ReportDate: day("2204-03-30"), Values: []float64{m.amount()},

@@ -3,6 +3,7 @@ package oracletest
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"pgregory.net/rapid"
@@ -39,6 +40,8 @@ func runAnalytics(t *rapid.T, target Target) *session {
 		for range 8 {
 			s.ask(m.query())
 		}
+		s.ask(m.plainScreen("px"))
+		s.ask(m.plainScreen("macro"))
 		kept := m.screen()
 		if !m.oneIn(4) {
 			kept.At, kept.KnownAt = protocol.Instant{}, protocol.Instant{}
@@ -202,6 +205,16 @@ func (m *market) screen() *protocol.Screen {
 	}
 	if m.oneIn(8) {
 		q.Subjects = m.keys[1:]
+	}
+	return q
+}
+
+// plainScreen returns a screen that shows which report of each table is current, and how far back
+// the prices reach. In a random expression, another missing value often hides these.
+func (m *market) plainScreen(table string) *protocol.Screen {
+	q := &protocol.Screen{Table: table, At: m.moment(), KnownAt: among(m, protocol.Instant{}, protocol.Instant{}, protocol.At(protocol.MaxTime))}
+	for i, of := range []string{"balance.assets", "macro.rate", "fy(finance.eps)", "count(px.volume > 2.5, 40d, 1)"} {
+		q.Columns = append(q.Columns, protocol.ScreenColumn{As: "column_" + strconv.Itoa(i), Of: of})
 	}
 	return q
 }

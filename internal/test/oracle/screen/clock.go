@@ -37,6 +37,9 @@ type place struct {
 	entry    *Report // the report at which the table was entered
 	entryDay int     // from which "within" measures the age of entry
 
+	// endedOnly is true while a function that ends on the row's day looks for its step 0.
+	endedOnly bool
+
 	wholeYears bool // inside fy, where the flow of a second half is that of its year
 	// onlyQuarters is true if the row's quarterKinds are missing unless they have a single quarter.
 	onlyQuarters bool
@@ -50,6 +53,9 @@ func (e Evaluator) top(of *Subject) row {
 
 // enter moves to the latest visible report of a table.
 func (r row) enter(table string) row {
+	if r.readsEstimates(table) {
+		return r.enterEstimates(table)
+	}
 	r.table, r.history, r.seen, r.report = table, r.subject.History(table, r.cut), r.cut, nil
 	if len(r.history) > 0 {
 		r.report = r.history[0]
@@ -158,9 +164,11 @@ func (r row) start(t *term) (zero row, ok bool) {
 			r.table = noTable // so that the clock is entered again, without later reports
 		}
 	}
+	r.endedOnly = t.last
 	if zero = r.inside(t).in(r.world.clock(t)); zero.table != r.table {
 		zero.origin = nil
 	}
+	zero.endedOnly = false
 	if r.startsOverdue(t, zero) {
 		zero.report, zero.history = nil, nil
 	}

@@ -82,6 +82,7 @@ var MistakesOverTime = []string{
 	"mean asks for one value",
 	"a step knows what was declared later",
 	"d counts calendar days",
+	"a step has the query's period",
 	"a gap of any length is bridged",
 	"of takes an older report",
 	"a calendar window includes its first day",

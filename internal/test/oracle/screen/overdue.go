@@ -8,6 +8,9 @@ func (r row) overdue(there row) bool {
 	if there.table == "" || r.anyAge || r.world.FirstTimely == nil {
 		return false
 	}
+	if r.world.HoldsEstimates != nil && r.world.HoldsEstimates(there.table) {
+		return false
+	}
 	from := r.day
 	switch {
 	case r.atStep:

@@ -35,6 +35,11 @@ type World struct {
 	AgesFrom func(table string, of *Subject) int
 	// HoldsEvents reports whether a table is one of events. If it is nil, no table is.
 	HoldsEvents func(table string) bool
+	// HoldsEstimates reports whether a table is a monthly or quarterly one of forecasts, and
+	// ReadsEstimates whether the query reads it as such. If they are nil, no table is.
+	HoldsEstimates, ReadsEstimates func(table string) bool
+	// LastPriceDay returns the day whose estimates a subject has if all its periods have ended.
+	LastPriceDay func(of *Subject) (day int, ok bool)
 	// InFormula is true if the expressions are those of stored formulas.
 	InFormula bool
 	// ofOddReports is set only in the copy that oddLengths makes.

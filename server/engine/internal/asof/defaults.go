@@ -35,6 +35,7 @@ func OfRanking(c *model.Catalog, slot int, at, known protocol.Instant, clock Clo
 	m.at = limitOf(at)
 	m.known = limitOf(known)
 	m.ownKnown = m.known
+	m.storedOwn = c.HoldsEstimates(slot)
 	if !known.Given && readsOthersAsKnown(c, slot) {
 		m.known = m.at
 	}
@@ -54,7 +55,7 @@ func OfRow(c *model.Catalog, slot int, at int64, known protocol.Instant, shares 
 		m.known = min(m.known, endOfDay(dayOfTime(at)))
 	}
 	m.shares = shares
-	m.agesFromDay = true
+	m.agesFromDay, m.storedOwn = true, c.HoldsEstimates(slot)
 	const portfolio = false
 	m.complete(c, portfolio, clock)
 	return m

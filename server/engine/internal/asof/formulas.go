@@ -21,6 +21,7 @@ type Evaluation struct {
 func (m *Moment) For(slot int) Moment {
 	next := *m
 	next.own, next.ownKnown = slot, m.knownIn(slot)
+	next.storedOwn = m.storedOwn && slot == m.own
 	return next
 }
 

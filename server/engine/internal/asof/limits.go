@@ -16,12 +16,17 @@ type Limits struct {
 	series.Knowledge
 	// Empty is set if the table has no report between these dates.
 	Empty bool
+	// Estimates chooses the current report in a table of estimates.
+	Estimates model.Estimates
 }
 
 // In returns the limits of a table. It leaves out each limit and each rule that hides no report of
 // the table, because a plain filter has faster paths, and because more dates then share a key.
 func (m *Moment) In(rt *model.Root, slot int) (Limits, error) {
-	filter := series.Filter{Knowledge: m.knowledgeIn(rt, slot)}
+	if m.readsEstimates(rt.Catalog(), slot) {
+		return m.estimatesIn(rt, slot)
+	}
+	filter := series.Filter{Knowledge: m.knowledgeBy(rt, slot, m.knownIn(slot))}
 	var dates model.DateRange
 	err := rt.Table(slot).ResolveDates(&dates, &filter, instantOf(m.lastDateIn(rt, slot)), &protocol.Range{})
 	return LimitsOf(&filter, &dates), err
@@ -29,7 +34,7 @@ func (m *Moment) In(rt *model.Root, slot int) (Limits, error) {
 
 // LimitsOf returns the limits of a selection of reports. It reverses Limits.Select.
 func LimitsOf(f *series.Filter, dates *model.DateRange) Limits {
-	return Limits{From: dates.From, To: dates.To, Knowledge: f.Knowledge, Empty: dates.Empty}
+	return Limits{From: dates.From, To: dates.To, Knowledge: f.Knowledge, Empty: dates.Empty, Estimates: dates.Estimates}
 }
 
 // Select returns the selection of the visible reports of some types, in the form in which series
@@ -37,10 +42,11 @@ func LimitsOf(f *series.Filter, dates *model.DateRange) Limits {
 func (l *Limits) Select(types series.TypeChoice) (series.Filter, model.DateRange) {
 	f := series.Filter{TypeChoice: types, Knowledge: l.Knowledge}
 	return f, model.DateRange{
-		From:   l.From,
-		To:     l.To,
-		Newest: f.PassesAll() && l.From == series.Earliest && l.To == series.Latest,
-		Empty:  l.Empty || f.NoTypes,
+		From:      l.From,
+		To:        l.To,
+		Newest:    f.PassesAll() && l.From == series.Earliest && l.To == series.Latest && !l.Estimates.Given,
+		Empty:     l.Empty || f.NoTypes,
+		Estimates: l.Estimates,
 	}
 }
 
@@ -50,9 +56,9 @@ func (m *Moment) Requested(from int64) Limits {
 	return Limits{From: from, To: m.at, Knowledge: series.KnownBy(instantOf(m.ownKnown))}
 }
 
-// knowledgeIn returns the limit on the declare dates of a table.
-func (m *Moment) knowledgeIn(rt *model.Root, slot int) series.Knowledge {
-	known, table := m.knownIn(slot), rt.Table(slot)
+// knowledgeBy returns the limit that hides what a table has declared after a time.
+func (m *Moment) knowledgeBy(rt *model.Root, slot int, known int64) series.Knowledge {
+	table := rt.Table(slot)
 	k := series.KnownBy(instantOf(known))
 	quarterly := !rt.Catalog().Table(slot).Cadence.Monthly()
 	k.Lagged = m.lagged && k.HasKnown && quarterly && table.HasUndated()

@@ -34,6 +34,9 @@ type rules struct {
 	timed bool
 	// lagged delays the reports of quarterly tables that have no declare date.
 	lagged bool
+	// storedOwn is set if the query's table holds estimates, but the query is a ranking or a history
+	// and so reads that table by its report dates.
+	storedOwn bool
 }
 
 // frame holds what an expression may read of a Moment, besides the reports that are visible.
@@ -102,7 +105,7 @@ func (m *Moment) Shares() ShareBasis { return m.shares }
 // table.
 func (m *Moment) AgesFromDay() bool { return m.agesFromDay }
 
-// LastReportDate returns a time after which no report is visible in any table.
+// LastReportDate returns a time after which no report is visible in any table but one of estimates.
 func (m *Moment) LastReportDate() int64 {
 	// A period may end after the date of its cross-section.
 	if m.period.Given {

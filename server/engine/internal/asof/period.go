@@ -20,13 +20,19 @@ type Period struct {
 // limit returns the latest report date of a table in a screen at a time. Tables of the clock's
 // cadence show the whole period.
 func (p *Period) limit(c *model.Catalog, slot int, at int64) int64 {
+	if p.covers(c, slot) {
+		return p.Until
+	}
+	return at
+}
+
+// covers reports whether there is a period, and a table has the cadence of its clock.
+func (p *Period) covers(c *model.Catalog, slot int) bool {
 	if !p.Given {
-		return at
+		return false
 	}
-	if cadence := c.Table(slot).Cadence; cadence == protocol.CadenceDay || cadence.Monthly() != p.Monthly {
-		return at
-	}
-	return p.Until
+	cadence := c.Table(slot).Cadence
+	return cadence != protocol.CadenceDay && cadence.Monthly() == p.Monthly
 }
 
 // FirstFreshDay returns the day of the earliest report that the option "fresh" keeps. All reports

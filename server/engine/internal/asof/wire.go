@@ -48,6 +48,7 @@ func DecodeRow(rt *model.Root, slot int, encoded string) (Evaluation, error) {
 	types := series.TypeChoice{Ranked: in.Bool(), NoTypes: in.Bool()}
 	m.lagged = in.Bool()
 	m.day, m.agesFromDay = dayOfTime(m.at), true
+	m.storedOwn = rt.Catalog().HoldsEstimates(slot)
 	for in.More() {
 		// All shards know all report types, so an unknown type means that the message is malformed.
 		typ, ok := rt.FindType(in.String())

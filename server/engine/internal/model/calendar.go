@@ -115,6 +115,8 @@ type DateRange struct {
 	From, To int64
 	Newest   bool // each subject's newest report counts, so no series needs to be read
 	Empty    bool // no report counts
+	// Estimates is given only by the limits of a moment.
+	Estimates Estimates
 }
 
 // ResolveDates resolves which reports count in a ranking. It drops date limits that exclude no

@@ -77,9 +77,10 @@ func startOfEdit(since int64) int64 {
 
 // UniverseVersion returns the last draft that may have changed any subject, or a report of some
 // tables up to a date. Two roots of one epoch and catalog with the same version agree on these.
-// With a first copy, later reports count too.
+// With a first copy or with estimates, later reports count too.
 func (r *Root) UniverseVersion(slots []int, until int64) uint64 {
-	if until != series.Latest && slices.ContainsFunc(slots, r.mayReadLaterSplits) {
+	readsLater := func(slot int) bool { return r.mayReadLaterSplits(slot) || r.catalog.HoldsEstimates(slot) }
+	if until != series.Latest && slices.ContainsFunc(slots, readsLater) {
 		until = series.Latest
 	}
 	version := r.universeEdit

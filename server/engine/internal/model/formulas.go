@@ -174,6 +174,8 @@ func (d *definition) describe(compiled *expr.Formula) error {
 	}
 	slices.Sort(d.Reads)
 	d.Reads = slices.Compact(d.Reads)
+	// Another estimate becomes current when a period ends.
+	d.Dated = d.Dated || slices.ContainsFunc(d.Reads, c.HoldsEstimates)
 	if cost := d.cost + d.universeCost; cost > maxFormulaCost {
 		return fmt.Errorf("it costs %.0f for each subject (names, literals, operators and functions, times periods), "+
 			"at most %d is allowed; use shorter windows", cost, maxFormulaCost)
@@ -244,8 +246,10 @@ func (c *Catalog) TableOf(own int, name string) (_ expr.Table, ok bool) {
 		}
 	}
 	cadence := c.tables[own].Cadence
+	// An estimate stops being current when its period ends, and so never becomes overdue.
+	expires := c.Expires(own) && !c.HoldsEstimates(own)
 	return expr.Table{Slot: own, Monthly: cadence.Monthly(), Daily: cadence == protocol.CadenceDay,
-		Expires: c.Expires(own), Events: c.HoldsEvents(own), MixedSpans: c.hasMixedSpans(own)}, true
+		Expires: expires, Events: c.HoldsEvents(own), MixedSpans: c.hasMixedSpans(own)}, true
 }
 
 // Operand describes an indicator or a formula to an expression.

@@ -80,7 +80,7 @@ var (
 	}}
 	rivalFact = &Fact{Name: "rival report type", Of: func(t *pit.Table, c pit.Current) float64 {
 		return oneIf(t, c, func(t *pit.Table, of series.Cursor, c pit.Current) bool {
-			_, ok := rivalOf(t, of, c.Type())
+			_, ok := rivalOf(t, of, c)
 			return ok
 		})
 	}}

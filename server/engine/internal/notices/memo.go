@@ -67,6 +67,13 @@ func (m *Memo) addChunk(slot, chunk int) {
 
 // appendCurrent is pit.Table.AppendCurrent, with the exception that Audit.Current describes.
 func (m *Memo) appendCurrent(dst []pit.Current, d *pit.Table, numbers []uint32) []pit.Current {
+	if d.Estimates.Given {
+		// An estimate also changes when its period ends, so nothing is remembered.
+		for _, n := range numbers {
+			*m.of(d.Slot, n) = remembered{}
+		}
+		return d.AppendCurrent(dst, numbers)
+	}
 	// An untilKnown of series.Latest means for ever, also for a date without that limit.
 	known := min(m.date.Known, series.Latest-1)
 	for _, n := range numbers {

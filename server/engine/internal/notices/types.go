@@ -128,14 +128,14 @@ func rivals(a *Audit, d *pit.Table, scope expr.Scope) (n int, example string) {
 func rivalsAmong(a *Audit, d *pit.Table, reports []pit.Current) (n int, example string) {
 	for _, c := range reports {
 		hasRival := func(of series.Cursor) bool {
-			_, ok := rivalOf(d, of, c.Type())
+			_, ok := rivalOf(d, of, c)
 			return ok
 		}
 		if a.Panel && !a.holds(factRival, d, c.Number, hasRival) {
 			continue
 		}
 		d.WithSeries(c.Number, func(of series.Cursor) {
-			if rival, ok := rivalOf(d, of, c.Type()); ok {
+			if rival, ok := rivalOf(d, of, c); ok {
 				if key := a.reader.Root.Key(c.Number); example == "" || key < example {
 					example = key + "\x00" + a.reader.Root.Types()[c.Type()] + "\x00" + a.reader.Root.Types()[rival]
 				}
@@ -148,8 +148,8 @@ func rivalsAmong(a *Audit, d *pit.Table, reports []pit.Current) (n int, example 
 
 // rivalOf returns a report type that is unrelated to that of a subject's current report, and has a
 // visible report of the same date.
-func rivalOf(d *pit.Table, of series.Cursor, chosen uint32) (rival uint32, ok bool) {
-	first := of.Newest(&d.Filter, d.From, d.To)
+func rivalOf(d *pit.Table, of series.Cursor, c pit.Current) (rival uint32, ok bool) {
+	first, chosen := d.CurrentPosition(of, c.Number), c.Type()
 	for row := first; row >= 0 && row < of.Len() && of.Date(row) == of.Date(first); row = of.After(row, &d.Filter) {
 		if r := of.Report(row); d.Filter.Passes(r) && !d.Rules().OneSeries(r.Type(), chosen) {
 			return r.Type(), true

@@ -23,7 +23,7 @@
 //     date. A query has two limits: "at" is the latest report date, and "known_at" is the
 //     latest declare date. The code often calls these limits "to" and "known".
 //   - A report is visible if it passes the limits of the query. A subject's current report is its
-//     newest visible report.
+//     newest visible report, except in a table of estimates (estimates.go).
 //   - A regular series is plain daily data: it has one report type and at most one report per day,
 //     and each report is known from its own day. Most fast paths require a regular series.
 //   - A sequence is a set of report types that continue each other, such as quarterly and annual

@@ -35,7 +35,7 @@ func (t *Table) Covered() bool {
 func (t *Table) hasIndexableLimits() bool {
 	// The index has one time of knowledge for each report, so it can only delay all reports alike.
 	delaysSome := t.Filter.Unfinished.Given || t.Filter.Lagged && t.Base.HasDeclareDates()
-	return t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && !delaysSome
+	return t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && !delaysSome && !t.Estimates.Given
 }
 
 // seekMonth implements seekIndex for a daily table.

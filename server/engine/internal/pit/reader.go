@@ -187,7 +187,7 @@ func (r *Reader) openTable(slot int) *Table {
 	case t.Newest:
 		// The limits hide nothing, so the newest reports are the current reports.
 		t.Shown = t.Base
-	case r.views != nil && !t.Filter.Delays():
+	case r.views != nil && !t.Filter.Delays() && !t.Estimates.Given:
 		t.Shown, err = r.views.AsOf(t)
 	}
 	r.Fail(err)

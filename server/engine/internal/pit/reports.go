@@ -171,7 +171,7 @@ func (b *Block) searchMembers(reports *Reports) {
 	}
 	reports.searchDone = true
 	// The batched search runs at most once, and finds only current reports.
-	mayBatch := current == nil
+	mayBatch := current == nil && !reports.table.Estimates.Given
 	rows := b.Members
 	// With the time index, only the rows for which it is out of date need a search.
 	if reports.section.Valid() {
@@ -240,8 +240,7 @@ func (b *Block) searchBatch(reports *Reports, rows *expr.Bits, lastSearched int)
 func (b *Block) searchSeries(cursor series.Cursor, reports, current *Reports, i int) int {
 	table, at := reports.table, &reports.place
 	if current == nil {
-		b.near = cursor.SearchNear(table.searchLimit(), b.near)
-		return cursor.NewestFrom(b.near, &table.Filter, table.From)
+		return table.searchCurrent(cursor, b.Number(i), &b.near)
 	}
 	r, ok := current.Report(b, i)
 	if !ok {

@@ -16,7 +16,8 @@ import (
 // tighter limits (withLimits), and without limits (inHindsight).
 
 // Table is a table as a Reader sees it. A report is visible if it passes Filter and lies in the
-// range of dates. A subject's newest visible report is its current report.
+// range of dates. A subject's newest visible report is its current report, except in a table of
+// estimates (estimates.go).
 type Table struct {
 	Slot int
 	// Base is the stored table, which holds the series.
@@ -87,6 +88,22 @@ func (t *Table) searchLimit() int64 {
 	return t.To
 }
 
+// searchCurrent returns the position of a subject's current report, or noReport. It updates the
+// hint near.
+func (t *Table) searchCurrent(cursor series.Cursor, number uint32, near *int) int {
+	if t.Estimates.Given {
+		return t.currentEstimate(cursor, number)
+	}
+	*near = cursor.SearchNear(t.searchLimit(), *near)
+	return cursor.NewestFrom(*near, &t.Filter, t.From)
+}
+
+// CurrentPosition returns the position of the current report in a subject's series, or a negative
+// number if there is none.
+func (t *Table) CurrentPosition(cursor series.Cursor, number uint32) int {
+	return t.searchCurrent(cursor, number, new(series.NoHint))
+}
+
 // open returns a cursor on a subject's series, which the caller must release. The cursor is empty
 // if the subject has no series or the query has failed.
 func (t *Table) open(number uint32) series.Cursor {
@@ -125,8 +142,7 @@ func (t *Table) appendWithoutIndex(dst []Current, numbers []uint32) []Current {
 			continue
 		}
 		t.WithSeries(n, func(cursor series.Cursor) {
-			near = cursor.SearchNear(t.searchLimit(), near)
-			if position := cursor.NewestFrom(near, &t.Filter, t.From); position >= 0 {
+			if position := t.searchCurrent(cursor, n, &near); position != noReport {
 				dst = append(dst, Current{n, cursor.Report(position)})
 			}
 		})
@@ -182,6 +198,8 @@ func (t *Table) inHindsight() *Table {
 			hindsight: true,
 			DateRange: model.DateRange{From: series.Earliest, To: series.Latest, Empty: t.Filter.NoTypes},
 		}
+		// The steps of a walk enter a table of estimates on their own days.
+		t.unlimited.Estimates.Given = t.Estimates.Given
 		// The steps of a walk get limits of their own, under which the delay still applies.
 		t.unlimited.Filter.Knowledge = series.Knowledge{Lagged: t.Filter.Lagged}
 	}

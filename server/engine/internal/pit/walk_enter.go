@@ -198,18 +198,22 @@ func (w *walker) newestVisible(table *Table, minDate int64) int {
 // findEntry sets w.entry to the newest report that is visible at a moment.
 func (w *walker) findEntry(m moment) {
 	e := &w.entry
-	table := w.out.table.withLimits(m.to, m.known, &w.spare)
+	table, to := w.atMoment(m)
 	e.moment = m
-	e.to, e.known = m.to, m.known
+	e.to, e.known = to, m.known
 	e.validFrom = notReusable
 	if reports := w.outer.current; reports != nil && w.spec.Last.N == 0 {
 		// The rows are the subjects of a Block, which has found their current reports.
 		e.position, e.report = reports.position(int(w.group)), reports.foundReport(int(w.group))
 	} else {
-		e.position = w.newestVisible(table, table.From)
+		e.position = w.currentAt(table, m)
 		if e.position != noReport {
 			e.report = w.cursor.Report(e.position)
 		}
+	}
+	if w.entersEstimates() {
+		// An earlier moment may have another current period, even if it knows the same reports.
+		return
 	}
 	if e.position == noReport {
 		// No earlier moment sees a report either.
@@ -250,8 +254,8 @@ func (w *walker) findEntry(m moment) {
 // sameSpan reports whether the flows of r span as many months as the flows of the newest report at
 // a moment.
 func (w *walker) sameSpan(r series.Report, m moment) bool {
-	table := w.out.table.withLimits(m.to, m.known, &w.spare)
-	position := w.newestVisible(table, table.From)
+	table, _ := w.atMoment(m)
+	position := w.currentAt(table, m)
 	if position == noReport {
 		return false
 	}
@@ -321,12 +325,12 @@ func (w *walker) shareWithPrevious(position int, m moment) {
 // enterSubject adds the step of of() for a row of another table. It finds the newest report of the
 // row's own subject at the moment m, and then adds the other subject's report of the same day.
 func (w *walker) enterSubject(row int32, m moment, own, other uint32) {
-	table := w.out.table.withLimits(m.to, m.known, &w.spare)
+	table, to := w.atMoment(m)
 	w.cursor = table.open(own)
 	if !w.cursor.Exists() {
 		return
 	}
-	position := w.newestVisible(table, table.From)
+	position := w.currentAt(table, m)
 	var date int64
 	if position != noReport {
 		date = w.cursor.Date(position)
@@ -340,7 +344,7 @@ func (w *walker) enterSubject(row int32, m moment, own, other uint32) {
 	if !w.cursor.Exists() {
 		return
 	}
-	v := stepView{to: m.to, known: m.known, fixed: true, moment: m}
+	v := stepView{to: to, known: m.known, fixed: true, moment: m}
 	if w.spec.Aged {
 		v.enteredDay, v.askedDay = DayOf(date), m.day
 	}

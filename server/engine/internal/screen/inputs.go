@@ -61,12 +61,14 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 	use.live = inputs != nil
 	if inputs == nil {
 		cl.inputTables = append(cl.inputTables, inputTable{Table: table.Base, lastTick: table.Base.LastTick()})
+		cl.addPricesOf(table)
 	} else {
 		var slotBuffer [8]int
 		slots, adjusted := cl.appendTables(slotBuffer[:0], inputs)
 		for i, slot := range slots {
 			t := cl.reader.Table(slot)
 			cl.inputTables = append(cl.inputTables, inputTableOf(t, inputs))
+			cl.addPricesOf(t)
 			// Without "at", only reports of the future are cut off, and the column still follows
 			// the newest data.
 			seesAllDates := t.From == series.Earliest && (t.To == series.Latest || !cl.reader.At().Given) && !t.Filter.HasKnown
@@ -110,6 +112,14 @@ func (cl *columnLookup) resolveInputs(use *derivedUse, table *pit.Table, inputs 
 	cl.inputs = cacheKey
 	use.tables = cl.inputTables[firstTable:]
 	return unsafe.String(unsafe.SliceData(cacheKey), len(cacheKey))
+}
+
+// addPricesOf adds to the inputs the table whose report dates may choose the current estimates of
+// t. No tick changes these dates.
+func (cl *columnLookup) addPricesOf(t *pit.Table) {
+	if t.Estimates.HasPrices {
+		cl.inputTables = append(cl.inputTables, inputTable{Table: cl.reader.Root.Table(int(t.Estimates.Prices))})
+	}
 }
 
 // appendSubject appends the number and the series version of a subject that of() names. The number

@@ -99,8 +99,8 @@ type sweptColumn struct {
 	// splits lists the sources of the stock splits that adjust the column's inputs.
 	splits []pit.SplitSource
 	// repeatable is set if a value stays valid until another report or stock split becomes visible.
-	// The column must then read no daily table, and depend on nothing else that changes with the
-	// date.
+	// The column must then read no daily table and no estimates, and depend on nothing else that
+	// changes with the date.
 	repeatable bool
 	// chunks is indexed by row/256. An entry is nil until one of its rows is needed.
 	chunks []*sweptChunk
@@ -277,8 +277,9 @@ func (s *subjectBlock) sweptFunction(function expr.SweptColumn) *sweptColumn {
 // sweptValues returns a stored column of the current reports from the sweep. column may also be an
 // attributeColumn. It returns nil if the block has to read the reports itself.
 func (s *subjectBlock) sweptValues(table *pit.Table, column int, dst []float64) []float64 {
-	// If Shown is set, the table's chunks have the current reports, and no sweep is needed.
-	if table.Shown != nil || !s.universe.sweeping() {
+	// If Shown is set, the table's chunks have the current reports, and no sweep is needed. A track
+	// finds the newest visible report, which in a table of estimates is not the current report.
+	if table.Shown != nil || table.Estimates.Given || !s.universe.sweeping() {
 		return nil
 	}
 	c := s.sweptColumn(sweptKey{slot: table.Slot, derivedID: derivedID{column: column}}, nil)
@@ -315,7 +316,8 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 		repeatable: !inputs.Dated && !inputs.Sections && len(inputs.Subjects)+len(inputs.Ages) == 0,
 	}
 	for _, slot := range inputs.Tables {
-		c.repeatable = c.repeatable && !u.reader.Table(slot).Rules().Daily
+		table := u.reader.Table(slot)
+		c.repeatable = c.repeatable && !table.Rules().Daily && !table.Estimates.Given
 	}
 	c.splits = splitSourcesOf(&u.reader, inputs.Columns)
 	putInMap(&sw.columns, key, c)

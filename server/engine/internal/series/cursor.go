@@ -200,6 +200,19 @@ func (c Cursor) NewestFrom(first int, f *Filter, from int64) int {
 	return -1
 }
 
+// Upcoming is Newest for the earliest date, from a time on, that has a report which passes f.
+func (c Cursor) Upcoming(f *Filter, from int64) int {
+	for end := c.Search(from - 1); end > 0; {
+		date := c.Date(end - 1)
+		// min guarantees progress even if the series has failed to load.
+		end = min(c.Search(date), end-1)
+		if position := c.NewestFrom(end, f, date); position >= 0 {
+			return position
+		}
+	}
+	return -1
+}
+
 // NextVisible returns the first position in [i, end) whose report passes f and is not superseded
 // (docs/internals/spec/semantics.md, rule 4), or a position >= end if there is none.
 func (c Cursor) NextVisible(i, end int, f *Filter) int {
