@@ -110,6 +110,10 @@ func (m *market) setup(idle int) []*protocol.Write {
 			puts[table].Reports = append(puts[table].Reports, m.futureReport(key))
 		}
 	}
+	if m.oneIn(6) { // One subject has newer prices than all others.
+		m.last += 20 * oneDay
+		puts["px"].Reports = append(puts["px"].Reports, m.quote(m.keys[0], m.last, 50, true))
+	}
 	writes = append(writes, &protocol.Write{Subjects: subjects})
 	for _, t := range marketTables() {
 		writes = append(writes, &protocol.Write{Put: puts[t.Name]})

@@ -56,12 +56,9 @@ func (a AgeLimit) FirstDay(from, interval int64) int64 {
 	return min(first, from-missedIntervals*min(interval, MaxInterval))
 }
 
-// EndsWeekly reports whether a subject's newest reports are regular and at most a week apart, so
-// that it has the least limit of age. It may be false although that is so.
-func (t *Table) EndsWeekly(number uint32) bool {
-	c, row := t.ChunkOf(number)
-	return c != nil && c.weekly.Has(row)
-}
+// Weekly returns rows whose newest reports are regular and at most a week apart, so that they have
+// the least limit of age. It may omit such a row.
+func (c *Chunk) Weekly() *expr.Bits { return &c.weekly }
 
 // maxRegularGap is the largest average number of days between the reports of a subject that reports
 // regularly. It admits weekly data with a few gaps.

@@ -125,14 +125,25 @@ func (r *Reader) Timeliness(age expr.Age, number uint32) (day, first int64) {
 	return day, r.Root.Catalog().AgeLimit(age.Table).FirstDay(from, interval)
 }
 
+// FirstUnsureDay returns a day before which a subject's newest report is also its current report,
+// provided that the subject is in model.Chunk.Weekly. Nearly all old current reports are those of
+// subjects that have stopped for good, whose series then need not be read.
+func (t *Table) FirstUnsureDay() int64 {
+	if t.Filter.Types != nil || t.Filter.NoTypes || t.From != series.Earliest {
+		return noDay
+	}
+	limit := min(t.To, protocol.MaxTime)
+	if t.Filter.HasKnown {
+		limit = min(limit, t.Filter.Certain())
+	}
+	return DayOf(limit)
+}
+
 // rhythmOf returns the day of a subject's current report, or noDay, and the subject's usual
 // interval. An interval of up to a week may be given as 0, since it extends no limit.
 func (t *Table) rhythmOf(number uint32) (day, interval int64) {
-	// Nearly all subjects that are tested have stopped for good, and their series need not be read.
-	if t.Base.EndsWeekly(number) && !t.Filter.Lagged {
-		if newest := t.Base.Summary(number).Newest; newest.Date >= t.From && newest.Date <= t.To && t.Filter.Passes(newest) {
-			return DayOf(newest.Date), 0
-		}
+	if c, row := t.Base.ChunkOf(number); c != nil && c.Weekly().Has(row) && DayOf(c.Date(row)) < t.FirstUnsureDay() {
+		return DayOf(c.Date(row)), 0
 	}
 	day = noDay
 	t.WithSeries(number, func(cursor series.Cursor) {

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -12,6 +13,8 @@ import (
 type chunkDates struct {
 	// newest is the date of the newest report.
 	newest int64
+	// days has the day of each row that has a report.
+	days [model.ChunkRows]int32
 	// timely caches the last result of timelyRowsOfChunk.
 	timely atomic.Pointer[timelyRows]
 }
@@ -23,8 +26,9 @@ func chunkDatesOf(c *model.Chunk) *chunkDates {
 		return dates
 	}
 	dates := &chunkDates{newest: series.NoDate}
-	for row := range model.ChunkRows {
+	for row := range c.Reported().Rows {
 		dates.newest = max(dates.newest, c.Date(row))
+		dates.days[row] = int32(pit.DayOf(c.Date(row)))
 	}
 	attached.Store(dates)
 	return dates

@@ -82,8 +82,14 @@ func (s *subjectBlock) timelyPositions(table *pit.Table, age expr.Age, dst []flo
 // timelyAmong returns those of some members whose current report in a table is not overdue.
 func (s *subjectBlock) timelyAmong(rows expr.Bits, table *pit.Table, age expr.Age) (timely expr.Bits) {
 	r := &s.universe.reader
-	rows = rows.And(s.reportedSince(table, r.FirstPossibleDay(age)))
 	first := r.Root.Catalog().AgeLimit(age.Table).FirstDay(r.AgesFrom(age), 0)
+	if s.readsChunk() {
+		rows = rows.AndNot(stoppedRows(table.Base.Chunk(s.Chunk), rows, min(first, table.FirstUnsureDay())))
+	}
+	if rows == (expr.Bits{}) {
+		return timely
+	}
+	rows = rows.And(s.reportedSince(table, r.FirstPossibleDay(age)))
 	if age.Table == age.Own && rows != (expr.Bits{}) && first < r.FirstSafeDay(age) {
 		// A few subjects are newer than the others, so most of the rows may be recent enough.
 		timely = rows.And(s.reportedSince(table, first))
@@ -95,6 +101,22 @@ func (s *subjectBlock) timelyAmong(rows expr.Bits, table *pit.Table, age expr.Ag
 		}
 	}
 	return timely
+}
+
+// stoppedRows returns those of some rows of a chunk that had weekly reports, and none from a day
+// on. The chunk may be nil.
+func stoppedRows(c *model.Chunk, rows expr.Bits, day int64) (stopped expr.Bits) {
+	if c == nil {
+		return stopped
+	}
+	days := &chunkDatesOf(c).days
+	rows = rows.And(*c.Weekly())
+	for row := range rows.Rows {
+		if int64(days[row]) < day {
+			stopped.Set(row)
+		}
+	}
+	return stopped
 }
 
 // reportedSince returns the members whose current report in a table is not dated before a day.
