@@ -2,7 +2,6 @@ package dataset
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -42,29 +41,19 @@ func (c *Converter) Misplaced(row *Row) (place Place, misplaced bool) {
 	return place, place.Subject != ""
 }
 
-// IndicatorsOf returns the IDs or codes of the indicators for which some fields of a row have a
-// value, valid or not. It invalidates the last record.
-func (c *Converter) IndicatorsOf(row *Row, fields ...int) (names []string) {
-	isGiven := func(field int) bool { return slices.Contains(fields, field) && len(row.Fields[field]) > 0 }
+// ColumnsOf returns the places in Columns that a field fills. A field in long format has none.
+func (c *Converter) ColumnsOf(field int) (columns []int) {
 	for i, actions := range c.actions {
-		if i < c.width && !isGiven(i) || i >= c.width && !slices.ContainsFunc(c.joined[i-c.width].fields, isGiven) {
+		if i != field && (i < c.width || !slices.Contains(c.joined[i-c.width].fields, field)) {
 			continue
 		}
 		for _, act := range actions {
-			switch act.kind {
-			case kindValue:
-				names = append(names, c.Columns()[act.slot])
-			case kindCell:
-				c.cellTypes = row.Types
-				c.begin()
-				if c.fill(row.Line, c.only(row, kindIndicator)) == nil && c.indicator != "" {
-					id, _ := c.long.idOf(strings.Clone(c.indicator))
-					names = append(names, id)
-				}
+			if act.kind == kindValue {
+				columns = append(columns, act.slot)
 			}
 		}
 	}
-	return names
+	return columns
 }
 
 // only returns the fields of a row, of which all but those of some kinds are empty.

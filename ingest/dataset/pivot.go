@@ -287,7 +287,16 @@ func (p *pivot) slotOf(name string) (int, error) {
 		return 0, ErrEmpty
 	}
 	m := p.mapping
-	id, listed := p.idOf(name)
+	id, listed := m.indicators[name]
+	if !listed {
+		id, listed = name, m.hasAlternatives(name)
+	}
+	if !listed {
+		id = m.ownName(p.plainName(name), p.columns)
+	}
+	if !listed && p.recases && !m.ignoresAll {
+		id = cmp.Or(p.columns.otherCase(id), id)
+	}
 	slot := -1
 	switch {
 	case !listed && m.ignores(name):
@@ -307,22 +316,6 @@ func (p *pivot) slotOf(name string) (int, error) {
 	}
 	p.slots[strings.Clone(name)] = slot
 	return slot, nil
-}
-
-// idOf returns the indicator that a name stands for, and whether the mapping lists that name.
-func (p *pivot) idOf(name string) (string, bool) {
-	m := p.mapping
-	id, listed := m.indicators[name]
-	if !listed {
-		id, listed = name, m.hasAlternatives(name)
-	}
-	if !listed {
-		id = m.ownName(p.plainName(name), p.columns)
-	}
-	if !listed && p.recases && !m.ignoresAll {
-		id = cmp.Or(p.columns.otherCase(id), id)
-	}
-	return id, listed
 }
 
 // finish ends the reading. Declarations that have only what changed are put in order.

@@ -3,12 +3,12 @@ package feeder
 import (
 	"fmt"
 	"maps"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
-	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -74,49 +74,82 @@ func TestARowWithoutADateWithholdsNoEvent(t *testing.T) {
 	})
 }
 
-// isDelayedByBadRows checks the notice of the table, and that a restart neither ends nor renews it.
-func (s *script) isDelayedByBadRows() {
-	s.t.Helper()
-	s.wait(40 * time.Second)
-	since := feedstate.FindingsOf(s.record()).SkipsSince
-	for range 2 {
-		if !strings.Contains(s.delay(), "skips invalid rows") || feedstate.FindingsOf(s.record()).SkipsSince != since {
-			s.t.Fatalf("the notice is %q, want one of bad rows since %d: %+v", s.delay(), since, s.record())
+// markers returns the reports of the table that have a marker of an unadjusted action.
+func (s *script) markers() (days []string) {
+	var list protocol.SubjectList
+	must(s.t, s.cluster.Subjects(&protocol.ListSubjects{Limit: 1000}, &list))
+	q := protocol.Period{View: protocol.View{Table: s.feed, IDs: []string{record.UnadjustedAction}, With: protocol.WithReports},
+		Range: protocol.Range{From: protocol.At(protocol.MinTime), To: protocol.At(protocol.MaxTime)}}
+	for _, subject := range list.Subjects {
+		q.Subjects = append(q.Subjects, subject.Key)
+	}
+	var r protocol.Result
+	must(s.t, s.cluster.Query(&q, &r))
+	for i, head := range r.Heads {
+		if r.Value(i, 0) == 1 {
+			days = append(days, time.Unix(head.ReportDate, 0).UTC().Format(time.DateOnly))
 		}
-		s.restart()
-		s.wait(40 * time.Second)
+	}
+	return days
+}
+
+// hasRatios makes the values of the table the split ratios of another table.
+func (s *script) hasRatios() {
+	tables := []protocol.Table{{Name: "filings", Splits: s.feed + ".value", Indicators: []protocol.Indicator{{ID: "eps"}}}}
+	must(s.t, s.cluster.commit(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}}))
+	s.wait(compareInterval)
+}
+
+func TestALostSplitRatioIsMarkedAndDelaysNothing(t *testing.T) {
+	for name, seed := range methods {
+		runScript(t, name, seed, skipsAnyRows, func(s *script) {
+			isMarked := func(days ...string) {
+				s.t.Helper()
+				if got := s.markers(); !slices.Equal(got, days) {
+					s.t.Fatalf("the markers are on %q, want %q", got, days)
+				}
+			}
+			s.hasRatios()
+			key := rowKey{"1", "1999-12-20"}
+			s.put(s.feed, key, badValue)
+			s.lacksOnly(key)
+			isMarked(key.day)
+			for _, c := range []struct {
+				ratio string
+				days  []string
+			}{{"2", nil}, {"-2", []string{key.day}}, {"0", nil}} {
+				s.put(s.feed, key, c.ratio)
+				s.commit()
+				s.is(protocol.FeedOK)
+				isMarked(c.days...)
+			}
+		})
 	}
 }
 
-func TestALostSplitRatioDelaysItsTable(t *testing.T) {
+func TestAFeedThatMayNotAddTheMarkerKeepsRunning(t *testing.T) {
 	for name, seed := range methods {
 		runScript(t, name, seed, skipsAnyRows, func(s *script) {
-			takesSplitsFrom := func(indicator string) {
-				tables := []protocol.Table{{Name: "filings", Splits: s.feed + "." + indicator, Indicators: []protocol.Indicator{{ID: "eps"}}}}
-				must(s.t, s.cluster.commit(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}}))
-			}
-			tables := []protocol.Table{{Name: s.feed, Indicators: []protocol.Indicator{{ID: "split"}}}}
-			must(s.t, s.cluster.commit(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}}))
-			takesSplitsFrom("split")
-			key, undated := rowKey{"1", "1999-12-20"}, rowKey{id: "2"}
-			s.put(s.feed, key, badValue)
-			s.commit()
-			s.is(protocol.FeedDegraded) // The value is no ratio yet, so there is no notice.
-
-			takesSplitsFrom("value")
-			s.isDelayedByBadRows()
-			s.put(s.feed, key, "2")
-			s.put(s.feed, undated, "")
-			s.commit()
-			s.is(protocol.FeedDegraded) // The skipped row has no ratio.
-
-			s.put(s.feed, undated, "2")
-			s.commit()
-			s.isDelayedByBadRows()
-			delete(s.rows[s.feed], undated)
-			s.commit()
-			s.wait(compareInterval)
+			s.cluster.lacksAdmin.Store(true)
+			s.hasRatios()
 			s.is(protocol.FeedOK)
+			key := rowKey{"1", "1999-12-20"}
+			s.put(s.feed, key, badValue)
+			s.lacksOnly(key)
+			s.is(protocol.FeedDegraded, "let an administrator add it")
+		})
+	}
+}
+
+func TestARowWithoutADateWithholdsNoSplitRatio(t *testing.T) {
+	for name, seed := range methods {
+		runScript(t, name, seed, skipsAnyRows, func(s *script) {
+			s.hasRatios()
+			for day := 15; day < 20; day++ {
+				s.put(s.feed, rowKey{"1", fmt.Sprint("1999-12-", day)}, "3")
+			}
+			s.put(s.feed, rowKey{id: "1"}, "4")
+			s.lacksOnly()
 		})
 	}
 }

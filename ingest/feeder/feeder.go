@@ -58,6 +58,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	o.Origin = sqlsource.New(o.Database)
 	o.Log = log.With("feed", o.Name)
 	o.Table = func(ctx context.Context) (protocol.Table, error) { return o.table(ctx, remote, f.Record.KnownTable()) }
+	o.NamedRatios = library.NamedRatios
 	if o.ID == "" && !o.Members {
 		o.LikelyTable = o.TableName
 	}

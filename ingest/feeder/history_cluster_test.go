@@ -27,6 +27,8 @@ type engineCluster struct {
 	// frozenAt is the time of all writes and the master's present, once its clock has stepped back.
 	// It is 0 while that clock is right.
 	frozenAt atomic.Int64
+	// lacksAdmin forbids the feeders to change tables.
+	lacksAdmin atomic.Bool
 	// gated, if it is set, selects the writes that not all nodes are known to support.
 	gated atomic.Pointer[func(*protocol.Write) bool]
 }
@@ -148,6 +150,9 @@ func (c *clusterLink) Rename(ctx context.Context, req *protocol.Rename, _ ...cli
 }
 
 func (c *clusterLink) PutTables(ctx context.Context, req *protocol.PutTables, _ ...client.CallOption) (uint64, error) {
+	if c.cluster.lacksAdmin.Load() {
+		return 0, protocol.ErrForbidden
+	}
 	w := &protocol.Write{Tables: &protocol.PutTables{}}
 	return 0, c.write(ctx, req, w.Tables, w)
 }

@@ -44,13 +44,16 @@ type MirrorOptions struct {
 	// OnExcess receives each report or dated version that its subject has no room for. The mirror
 	// skips it as a rejected row, unless OnExcess fails. With nil, such a row fails the mirror.
 	OnExcess func(Excess) error
-	// OnRepeat receives each identity that several rows have; with Parts, for each such column. The
-	// values in which the rows differ are then missing. With nil or Ordered, the last row wins.
+	// Blank returns the values that remain of a subject's newest reports if a row without room may
+	// be the current report. With nil, all values remain.
+	Blank func(values []float64) []float64
+	// OnRepeat receives each identity that several rows have; with Parts, for each such column.
+	// Agree then returns the report of each two of those rows. Without OnRepeat, the last row wins.
 	OnRepeat func(id *protocol.Report, column, rows int)
-	Ordered  bool
-	// Withheld is called after the source is read, with the report dates of each subject. The
-	// reports of the date that it gives are stored without values. May be nil.
-	Withheld func(subject string, dates iter.Seq[int64]) protocol.Instant
+	Agree    func(earlier, later *protocol.Report) protocol.Report
+	// Withhold is called after the source is read, with the reports of each subject. It may replace
+	// their lists of values. May be nil.
+	Withhold func(subject string, reports iter.Seq[*protocol.Report])
 	// Provisional is an indicator that marks reports from another source; "" = none. Such a
 	// report stays if it is later than all reports that the source has for its subject, apart from
 	// those that may lie in the future.

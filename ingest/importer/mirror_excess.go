@@ -37,7 +37,7 @@ func (d *differ) skipExcess(s *sourceSeries) error {
 			room--
 		}
 	}
-	kept := s.rows[:0]
+	kept, until := s.rows[:0], int64(protocol.MinTime)
 	for _, r := range s.rows {
 		if r.kind == kindNew {
 			room--
@@ -46,6 +46,7 @@ func (d *differ) skipExcess(s *sourceSeries) error {
 			kept = append(kept, r)
 			continue
 		}
+		until = r.ReportDate
 		d.sum.Written--
 		d.sum.Rejected++
 		if err := d.mo.OnExcess(Excess{Report: r.Report}); err != nil {
@@ -53,7 +54,38 @@ func (d *differ) skipExcess(s *sourceSeries) error {
 		}
 	}
 	s.rows, s.full = kept, true
+	if newest := kept[len(kept)-1].ReportDate; newest <= until && d.mo.Blank != nil {
+		for i := len(kept) - 1; i >= 0 && kept[i].ReportDate == newest; i-- {
+			d.blank(&kept[i])
+		}
+	}
 	return nil
+}
+
+// blank applies MirrorOptions.Blank to a row that was compared already.
+func (d *differ) blank(r *sourceRow) {
+	r.Values, r.seen = d.mo.Blank(r.Values), d.mo.Blank(r.seen)
+	if r.kind == kindNew {
+		return
+	}
+	r.kind, r.values = kindSame, 0
+	for column := range max(len(r.seen), len(r.stored)) {
+		if !sameValue(valueAt(r.seen, column), valueAt(r.stored, column)) {
+			r.kind = kindChanged
+			r.values++
+		}
+	}
+}
+
+// storedValues returns the values of row i of a result by the columns of the source.
+func (d *differ) storedValues(res *protocol.Result, i int) []float64 {
+	values := slices.Repeat([]float64{protocol.Missing}, len(d.src.Columns()))
+	for j, column := range d.columns {
+		if column >= 0 {
+			values[column] = res.Value(i, j)
+		}
+	}
+	return values
 }
 
 // skipExcessVersions keeps the oldest dated versions of each subject, up to the limit.

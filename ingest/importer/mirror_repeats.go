@@ -1,39 +1,15 @@
 package importer
 
-import (
-	"slices"
-
-	"github.com/kamaitachi/kamaitachi/protocol"
-)
+import "github.com/kamaitachi/kamaitachi/protocol"
 
 // A database returns rows in any order, so nothing says which of the rows that share an identity is
-// right. With MirrorOptions.OnRepeat, their report has only what they agree on.
+// right. With MirrorOptions.OnRepeat, MirrorOptions.Agree decides their report.
 
 // Repeats describes the rows of a source that share an identity with another row.
 type Repeats struct {
 	Rows       int
 	Identities int      // each gives one report
 	Examples   []string // the first identities
-}
-
-// Agreed returns what two reports of one identity agree on. A value in which they differ is
-// missing, and stays missing if the result meets further reports.
-func Agreed(a, b *protocol.Report) protocol.Report {
-	both := *a
-	both.Values = make([]float64, max(len(a.Values), len(b.Values)))
-	for column := range both.Values {
-		both.Values[column] = valueAt(a.Values, column)
-		if both.Values[column] != valueAt(b.Values, column) {
-			both.Values[column] = protocol.Missing
-		}
-	}
-	if a.Period != b.Period {
-		both.Period = ""
-	}
-	if a.Year != b.Year {
-		both.Year = 0
-	}
-	return both
 }
 
 // findRepeats reports the identities that several of a subject's sorted rows have, and clears the
@@ -63,10 +39,8 @@ func (d *differ) settleRows(same []sourceRow) {
 			continue
 		}
 		count++
-		if !d.mo.Ordered {
-			last.Report = Agreed(&last.Report, &same[i].Report)
-			last.seen = last.Values
-		}
+		last.Report = d.mo.Agree(&same[i].Report, &last.Report)
+		last.seen = last.Values
 	}
 	if count > 1 {
 		d.mo.OnRepeat(&last.Report, 0, count)
@@ -84,10 +58,15 @@ func (d *differ) settleParts(parts []sourceRow) {
 		}
 	}
 	for column, all := range values {
-		if len(all) > 1 {
-			d.mo.OnRepeat(&last.Report, column, len(all))
+		if len(all) == 1 {
+			continue
 		}
-		for i := 0; slices.Min(all) != slices.Max(all) && i < len(parts); i++ {
+		d.mo.OnRepeat(&last.Report, column, len(all))
+		agreed := protocol.Report{Values: all[:1]}
+		for _, value := range all[1:] {
+			agreed = d.mo.Agree(&agreed, &protocol.Report{Values: []float64{value}})
+		}
+		for i := 0; protocol.IsMissing(agreed.Values[0]) && i < len(parts); i++ {
 			parts[i].Values = withValue(parts[i].Values, column, protocol.Missing)
 		}
 	}

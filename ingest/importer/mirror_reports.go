@@ -24,6 +24,7 @@ const (
 type sourceRow struct {
 	protocol.Report
 	seen    []float64 // its values as queries show them: with the inherited ones
+	stored  []float64 // It has the stored values, by the source's columns, if the subject exceeds its limit.
 	kind    changeKind
 	values  int  // that differ
 	rewrite bool // although it seems equal
@@ -321,6 +322,9 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 	}
 	r := &s.rows[at]
 	d.protectValues(r, &id, res, i)
+	if len(s.rows) > protocol.MaxSubjectRows {
+		r.stored = d.storedValues(res, i)
+	}
 	for j, column := range d.columns {
 		stored, read := res.Value(i, j), valueAt(r.seen, column)
 		if omitted && d.flagged[j] {

@@ -93,23 +93,20 @@ func (d *differ) protectValues(r *sourceRow, id *protocol.Report, res *protocol.
 	}
 }
 
-// withhold applies MirrorOptions.Withheld to the rows of a subject.
+// withhold applies MirrorOptions.Withhold to the rows of a subject.
 func (d *differ) withhold(subject string, rows []sourceRow) {
-	if d.mo.Withheld == nil {
+	if d.mo.Withhold == nil {
 		return
 	}
-	date := d.mo.Withheld(subject, func(yield func(int64) bool) {
+	d.mo.Withhold(subject, func(yield func(*protocol.Report) bool) {
 		for i := range rows {
-			if !yield(rows[i].ReportDate) {
+			if !yield(&rows[i].Report) {
 				return
 			}
 		}
 	})
-	for i := 0; date.Given && i < len(rows); i++ {
-		if r := &rows[i]; r.ReportDate == date.Seconds {
-			r.Values = slices.Repeat([]float64{protocol.Missing}, len(r.Values))
-			r.seen = r.Values
-		}
+	for i := range rows {
+		rows[i].seen = rows[i].Values
 	}
 }
 

@@ -34,6 +34,22 @@ func (l *layout) ratioColumns() (found []*column) {
 	return found
 }
 
+// NamedRatios returns those of some columns of a table that the library would take for split ratios
+// by their names. The table need not have them yet.
+func NamedRatios(t *protocol.Table, columns []string) (ratios []string) {
+	if t.Cadence != protocol.CadenceDay {
+		return nil
+	}
+	planned := protocol.Table{Name: t.Name}
+	for _, id := range columns {
+		planned.Indicators = append(planned.Indicators, protocol.Indicator{ID: id})
+	}
+	for _, c := range findRole("split").matches(&planned) {
+		ratios = append(ratios, c.indicator.ID)
+	}
+	return ratios
+}
+
 // isOtherMarket reports whether a table has other bars than those of the formulas, so that its
 // split ratios may be those of other stocks.
 func (l *layout) isOtherMarket(t *protocol.Table) bool {

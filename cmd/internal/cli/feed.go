@@ -94,7 +94,7 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 	set.BoolVar(&o.WaitForRows, "wait-for-rows", true, "if a copy or poll would remove more than half of the table, wait until the rows are back")
 	set.BoolVar(&o.Archive, "archive", false, "the source gets no new reports, so old reports do not make a daily table delayed")
 	set.BoolVar(&o.TrustReplica, "trust-replica", false, "count a replica as current even if its lag cannot be measured")
-	set.IntVar(&o.MaxErrors, "max-errors", 0, "skip up to this many bad rows; -1 = any number")
+	set.IntVar(&o.MaxErrors, "max-errors", -1, "skip up to this many bad rows; -1 = any number")
 	set.DurationVar(&o.Poll, "poll", 0, "poll at this `interval` (default: replicate a PostgreSQL table, and poll anything else every "+
 		defaultPoll.String()+")")
 	set.Var(&o.PollLoad, "poll-load", "delay polls so that the source is busy for at most this `share` of the time, such as 10%")

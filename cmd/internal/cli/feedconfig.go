@@ -117,7 +117,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 			keys = append(keys, flag.Name)
 		}
 	})
-	o.Name, o.Source, o.Create, o.MaxErrors, o.Heartbeat = section.Name, section.Source, true, -1, f.options.Heartbeat
+	o.Name, o.Source, o.Create, o.Heartbeat = section.Name, section.Source, true, f.options.Heartbeat
 	for _, k := range section.Keys {
 		if !slices.Contains(keys, k.Name) {
 			return nil, usageError("unknown key %q%s", k.Name, suggest.Hint(k.Name, slices.Values(keys)))

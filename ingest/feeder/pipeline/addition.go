@@ -43,6 +43,9 @@ func (s *Session) FindAddition(p *Plan) *Addition {
 	if a.Before == nil || a.Before.HasReports() != p.HasReports() || !slices.Equal(a.Before.subject, p.subject) {
 		return nil
 	}
+	if a.Before.HasReports() && s.Feed.DatedBy == "" {
+		s.Feed.Mapper.guardRatios(a.Before, p.marker.splits)
+	}
 	if !slices.Equal(a.Before.Key, p.Key) && s.Cursor.Skipped > 0 { // bad and repeated rows are known by their identity
 		return nil
 	}
@@ -85,7 +88,7 @@ func (p *Plan) addedTo(digest string) []int {
 // them. Reports may then be written with that plan.
 func (s *Session) Widen(ctx context.Context, p *Plan) (*Plan, error) {
 	if err := s.createIndicators(ctx, p, p.Created()); err != nil {
-		return nil, err
+		return nil, s.Feed.Mapper.withoutMarker(p, err)
 	}
 	wide, err := s.Feed.Mapper.NewPlan(ctx, p.Fields)
 	if err != nil {

@@ -58,15 +58,19 @@ func (a *Audit) Accept(ctx context.Context, next record.Cursor) error {
 	f := a.batch.feed
 	for _, row := range slices.AppendSeq(slices.Collect(maps.Keys(a.bad.reasons)), maps.Keys(f.bad.reasons)) {
 		if a.touched.has(touch{row: row}) { // the stream knows better
-			a.bad.set(row, f.bad.reasons[row], f.bad.lost[row]...)
+			a.bad.set(row, f.bad.reasons[row])
 		}
 	}
 	if a.bad.full == nil {
 		a.bad.full = f.bad.full
 	}
-	maps.Copy(a.bad.full, f.bad.full)
-	for subject, until := range f.bad.doubts {
-		a.bad.doubts.add(subject, until)
+	for subject, skipped := range f.bad.full {
+		if a.bad.full[subject] == nil || a.bad.full[subject].until < skipped.until {
+			a.bad.full[subject] = skipped
+		}
+	}
+	for subject := range f.bad.doubts { // The next change of the subject finds what its doubt is.
+		a.bad.doubts.join(subject, doubt{})
 	}
 	f.bad = a.bad
 	f.repeats.accept(a.repeats, a.touched)

@@ -52,58 +52,38 @@ func (r *Rejects) skip(row uint64, bad error) error {
 const (
 	maxBadRows    = 10_000
 	MaxListedRows = 5
-	// rareLosses is the number of bad rows that count for each indicator even beyond maxBadRows, so
-	// that many bad prices do not hide a bad split ratio.
-	rareLosses = 100
 )
 
 // badRows are the rows of the source that are skipped, or that lose their bad cells.
 type badRows struct {
-	reasons map[uint64]string // by the hash of the row's identity
-	full    map[string]bool   // the subjects that have rows beyond their limit
-	doubts  doubts            // A subject may stay here after its rows were corrected, until its next change.
-	unknown int               // how many an earlier feeder had, until a comparison finds them
-	list    string            // of the first ones; "" = not computed
-
-	lost   map[uint64][]string // the indicators whose values each row of reasons loses
-	losers map[string]int      // how often each indicator occurs in lost
+	reasons map[uint64]string      // by the hash of the row's identity
+	full    map[string]*excessRows // the subjects that have rows beyond their limit
+	doubts  doubts                 // A subject may stay here after its rows were corrected, until its next change.
+	unknown int                    // how many an earlier feeder had, until a comparison finds them
+	list    string                 // of the first ones; "" = not computed
 }
 
 func (b *badRows) count() int { return max(len(b.reasons), b.unknown) }
 
-// loses reports whether a bad row loses a value of an indicator.
-func (b *badRows) loses(indicator string) bool { return b.losers[indicator] > 0 }
-
-// add notes a bad row, and the indicators whose values it loses. Several rows may share a hash.
-func (b *badRows) add(row uint64, bad *dataset.RowError, lost ...string) {
+func (b *badRows) add(row uint64, bad *dataset.RowError) {
 	if !bad.Skip {
-		lost = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.lost[row], lost))))
-		b.set(row, strings.TrimPrefix(bad.Error(), fmt.Sprintf("%s:%d: ", bad.File, bad.Line)), lost...)
+		b.set(row, strings.TrimPrefix(bad.Error(), fmt.Sprintf("%s:%d: ", bad.File, bad.Line)))
 	}
 }
 
-// set stores why a row is bad, and the indicators whose values it loses; "" = it is not bad.
-func (b *badRows) set(row uint64, reason string, lost ...string) {
-	if b.reasons[row] == reason && slices.Equal(b.lost[row], lost) {
+// set stores why a row is bad; "" = it is not.
+func (b *badRows) set(row uint64, reason string) {
+	switch {
+	case b.reasons[row] == reason:
 		return
+	case reason == "":
+		delete(b.reasons, row)
+	case b.reasons == nil:
+		b.reasons = map[uint64]string{row: reason}
+	case len(b.reasons) < maxBadRows:
+		b.reasons[row] = reason
 	}
-	if b.reasons == nil {
-		b.reasons, b.lost, b.losers = map[uint64]string{}, map[uint64][]string{}, map[string]int{}
-	}
-	for _, indicator := range b.lost[row] {
-		b.losers[indicator]--
-	}
-	delete(b.reasons, row)
-	delete(b.lost, row)
 	b.list = ""
-	isRare := func(indicator string) bool { return b.losers[indicator] < rareLosses }
-	if reason == "" || len(b.reasons) >= maxBadRows && !slices.ContainsFunc(lost, isRare) {
-		return
-	}
-	b.reasons[row], b.lost[row] = reason, lost
-	for _, indicator := range lost {
-		b.losers[indicator]++
-	}
 }
 
 // summary names the first bad rows; "" if there are none.
@@ -122,10 +102,15 @@ func (f *Feed) MustFindBadRows() bool { return f.bad.unknown > 0 || f.mustFindRe
 func (r *Rejects) noteExcess(bad *badRows, e importer.Excess) uint64 {
 	r.Log(e)
 	row := r.hash.report((&Change{report: e.Report}).identity())
-	bad.set(row, e.Error(), beyondLimit)
+	bad.set(row, e.Error())
 	if bad.full == nil {
-		bad.full = map[string]bool{}
+		bad.full = map[string]*excessRows{}
 	}
-	bad.full[strings.Clone(e.Report.Subject)] = true
+	skipped := bad.full[e.Report.Subject]
+	if skipped == nil {
+		skipped = &excessRows{until: protocol.MinTime, newest: protocol.MinTime}
+		bad.full[strings.Clone(e.Report.Subject)] = skipped
+	}
+	skipped.until = max(skipped.until, e.Report.ReportDate)
 	return row
 }

@@ -155,6 +155,9 @@ func (b *Batch) Put(row *dataset.Row, version uint64) error {
 	if !rec.NoReport {
 		c := Change{flawed: bad != nil}
 		c.report, c.column = b.report()
+		if cells := b.plan.inheritedCells(&c.report); cells != nil {
+			b.feed.bad.doubts.join(c.report.Subject, doubt{})
+		}
 		c.origin = b.originOf(&c, row)
 		b.noteTimes()
 		b.open.put(c, version)
@@ -169,7 +172,7 @@ func (b *Batch) reject(row *dataset.Row, bad *dataset.RowError) error {
 	}
 	b.feed.Rejects.Log(bad)
 	hash := b.feed.Hash.fields(row, b.plan.Key)
-	b.feed.bad.add(hash, bad, b.plan.lost...)
+	b.feed.bad.add(hash, bad)
 	b.touched.add(touch{row: hash})
 	return b.feed.Rejects.skip(b.feed.Hash.Row(row), bad)
 }

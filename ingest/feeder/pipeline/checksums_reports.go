@@ -71,7 +71,7 @@ func (r *reportTarget) mirror(ctx context.Context, why string, s *scope) (*Plan,
 	}
 	maps.DeleteFunc(r.ids, func(group, _ string) bool { return r.groups.sums[group].Rows == 0 })
 	for group, key := range s.read {
-		if reader.bad.full[key] {
+		if reader.bad.full[key] != nil {
 			s.flawed[group] = true
 		}
 	}

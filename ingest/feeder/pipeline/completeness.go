@@ -79,9 +79,7 @@ func (c *completeness) review(ctx context.Context, s *Session) error {
 		}
 		s.noteRows(&next, filled)
 	}
-	f.ratios = splitRatios(catalog, s.Table())
-	next.SkipsSince = f.uncontainedSince(next.SkipsSince)
-	if next.Keep == s.Cursor.Keep && next.Filled == s.Cursor.Filled && next.SkipsSince == s.Cursor.SkipsSince {
+	if next.Keep == s.Cursor.Keep && next.Filled == s.Cursor.Filled {
 		return nil
 	}
 	return s.Advance(ctx, &protocol.FeedWrite{}, next)

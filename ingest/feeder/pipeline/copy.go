@@ -29,7 +29,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		},
 		Stored: f.Record.Reports, OnBatch: f.OnBatch, Mapping: f.Mapping}
 	m := importer.MirrorOptions{Yes: yes, MovesOn: f.WaitForRows, Subjects: f.Record.Subjects, Parts: r.IsLong(),
-		Withheld: r.withheld()}
+		Withhold: r.withholder(), Blank: r.blank}
 	if approve != nil {
 		m.Approve = func(sum *importer.MirrorSummary) error {
 			r.addEnded(sum)
@@ -45,7 +45,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		}
 		return nil
 	}
-	m.OnRepeat, m.Ordered, r.repeats.moves = r.repeatReport, r.ordered, f.Keys.Moves()
+	m.OnRepeat, m.Agree, r.repeats.moves = r.repeatReport, r.agree, f.Keys.Moves()
 	run := importer.Mirror
 	if !r.HasReports() {
 		run = (&attributeCopy{reader: r}).mirror

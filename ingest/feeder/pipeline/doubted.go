@@ -11,22 +11,21 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Which values are withheld from a subject with skipped rows depends on all its rows. A copy has
+// Which values are withheld from a subject with bad rows depends on all its rows. A copy has
 // those rows. A batch reads them again whenever one of them changes.
 
-// withheld returns importer.MirrorOptions.Withheld for the rows of a reader.
-func (r *Reader) withheld() func(string, iter.Seq[int64]) protocol.Instant {
+// withholder returns importer.MirrorOptions.Withhold for the rows of a reader.
+func (r *Reader) withholder() func(string, iter.Seq[*protocol.Report]) {
 	var byKey doubts
-	return func(key string, dates iter.Seq[int64]) protocol.Instant {
+	return func(key string, reports iter.Seq[*protocol.Report]) {
 		if byKey == nil {
-			for subject, until := range r.bad.doubts {
-				byKey.add(r.feed.Keys.Of(subject), until)
+			for subject, d := range r.bad.doubts {
+				byKey.join(r.feed.Keys.Of(subject), d)
 			}
 		}
-		if until, isDoubted := byKey[key]; isDoubted {
-			return r.withheldDate(dates, until)
+		if d, isDoubted := byKey[key]; isDoubted {
+			r.withhold(slices.Collect(reports), d)
 		}
-		return protocol.Instant{}
 	}
 }
 
@@ -60,6 +59,9 @@ func (b *Batch) rereadDoubted(ctx context.Context, changes []Change) ([]Change, 
 			return
 		}
 		c := b.candidate(bad != nil)
+		if cells := b.plan.inheritedCells(&c.report); cells != nil {
+			found.join(c.report.Subject, doubt{cells: cells})
+		}
 		if latest := rows[c.report.Subject]; latest != nil {
 			if latest[c.identity()] == nil {
 				latest[c.identity()] = &latestRow{}
@@ -76,9 +78,9 @@ func (b *Batch) rereadDoubted(ctx context.Context, changes []Change) ([]Change, 
 	for subject, latest := range rows {
 		reports := sortedChanges(latest)
 		delete(b.feed.bad.doubts, subject)
-		if until, isDoubted := found[subject]; isDoubted {
-			b.feed.bad.doubts.add(subject, until)
-			b.plan.withhold(reports, until)
+		if d, isDoubted := found[subject]; isDoubted {
+			b.feed.bad.doubts.join(subject, d)
+			b.plan.withholdAmong(reports, d)
 		}
 		changes = append(changes, reports...)
 	}
@@ -96,16 +98,20 @@ func sortedChanges(latest map[identity]*latestRow) (changes []Change) {
 	return changes
 }
 
-// withhold clears the values of withheldDate among all the reports of a subject.
-func (p *Plan) withhold(reports []Change, until int64) {
-	var dates []int64
-	for i := range reports {
-		dates = append(dates, reports[i].report.ReportDate)
+// withholdAmong is withhold for the puts of all the reports of a subject.
+func (p *Plan) withholdAmong(puts []Change, d doubt) {
+	reports := make([]*protocol.Report, len(puts))
+	for i := range puts {
+		reports[i] = &puts[i].report
 	}
-	withheld := p.withheldDate(slices.Values(dates), until)
-	for i := range reports {
-		if c := &reports[i]; withheld == protocol.At(c.report.ReportDate) {
-			c.report.Values, c.flawed = widened(nil, len(c.report.Values)), true
+	if !p.IsLong() {
+		p.withhold(reports, d)
+		return
+	}
+	withheld := p.withheldDate(reports, d.until)
+	for i := range puts { // Each put has one value.
+		if c := &puts[i]; withheld == protocol.At(c.report.ReportDate) && !p.marker.describesActions(c.column) {
+			c.report.Values, c.flawed = widened(nil, 1), true
 		}
 	}
 }

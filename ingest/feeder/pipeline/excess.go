@@ -3,6 +3,7 @@ package pipeline
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
@@ -13,8 +14,15 @@ import (
 // A row beyond the limit of its subject is a bad row. Only the cluster knows how many reports a
 // subject has, so a batch learns of the limit when a write is rejected.
 
+// excessRows describes the rows that a subject has no room for.
+type excessRows struct {
+	until  int64 // It is the latest of their report dates.
+	newest int64 // The subject has a stored report of this date or later. It spares reading all reports.
+}
+
 // reviewExcess forgets the skipped rows that some changes replace or remove. If the changes free a
-// place in a full subject, it requires a copy, because only the source has the skipped rows.
+// place in a full subject, or remove its latest skipped row, it requires a copy, because only the
+// source has the skipped rows and the withheld values.
 func (b *Batch) reviewExcess(ctx context.Context, changes []Change) error {
 	bad := &b.feed.bad
 	if len(bad.reasons) == 0 {
@@ -23,8 +31,10 @@ func (b *Batch) reviewExcess(ctx context.Context, changes []Change) error {
 	for i := 0; i < len(changes) && len(bad.full) > 0; i++ {
 		id := changes[i].identity()
 		row := b.feed.Hash.report(id)
-		switch {
-		case !bad.full[id.subject]:
+		switch skipped := bad.full[id.subject]; {
+		case skipped == nil:
+		case changes[i].removes && id.date == skipped.until:
+			return b.session.RequireCopy(ctx, fmt.Errorf("%w: the subject %s has lost its latest skipped row", fault.ErrRestart, id.subject))
 		case bad.reasons[row] != "":
 			bad.set(row, "")
 			b.touched.add(touch{row: row})
@@ -53,6 +63,9 @@ func (b *Batch) makeRoom(ctx context.Context, changes []Change, w *protocol.Feed
 	}
 	own, others := netChangesOf(subject, changes)
 	removals, puts, err := b.fit(ctx, own, protocol.MaxSubjectRows-stored)
+	if err == nil {
+		removals, puts, err = b.withholdNewest(ctx, subject, removals, puts)
+	}
 	if err == nil && len(removals) == 0 && len(puts)+len(others) == len(changes) {
 		return nil, failure // the same write would follow
 	}
@@ -120,6 +133,47 @@ func (b *Batch) fit(ctx context.Context, changes []Change, room int) (removals, 
 			if err := b.feed.Rejects.skip(row, excess); err != nil {
 				return nil, nil, b.session.Suspend(ctx, err)
 			}
+		}
+	}
+	return removals, puts, nil
+}
+
+// withholdNewest extends the result of fit, so that the newest reports of a subject have no values
+// if a skipped row may be its current report.
+func (b *Batch) withholdNewest(ctx context.Context, subject string, removals, puts []Change) (_, _ []Change, err error) {
+	skipped := b.feed.bad.full[subject]
+	if skipped == nil {
+		return removals, puts, nil
+	}
+	replaced := map[identity]bool{}
+	for i := range removals {
+		replaced[removals[i].identity()] = true
+	}
+	newest := int64(protocol.MinTime)
+	for i := range puts {
+		newest = max(newest, puts[i].report.ReportDate)
+	}
+	var unchanged []Change
+	ofSubject := []Change{{report: protocol.Report{Subject: subject}}}
+	err = b.feed.stored.each(ctx, b.plan, ofSubject, max(skipped.newest, newest), protocol.MaxTime, func(r protocol.Report) {
+		if c := (Change{report: r}); r.ReportDate >= newest && !replaced[c.identity()] {
+			if r.ReportDate > newest {
+				newest, unchanged = r.ReportDate, nil
+			}
+			unchanged = append(unchanged, c)
+		}
+	})
+	if skipped.newest = newest; err != nil || newest > skipped.until {
+		return removals, puts, err
+	}
+	for _, c := range unchanged {
+		if !slices.EqualFunc(c.report.Values, b.plan.blank(c.report.Values), isSameValue) {
+			removals, puts = append(removals, Change{report: c.report, removes: true}), append(puts, c)
+		}
+	}
+	for i := range puts {
+		if r := &puts[i].report; r.ReportDate == newest {
+			r.Values = b.plan.blank(r.Values)
 		}
 	}
 	return removals, puts, nil

@@ -33,6 +33,9 @@ type Options struct {
 
 	// Table returns the destination as it is now, or as it will be created.
 	Table func(context.Context) (protocol.Table, error)
+	// NamedRatios returns those of a table's columns whose names say that they are split ratios.
+	// It may be nil.
+	NamedRatios func(t *protocol.Table, columns []string) []string
 	// LikelyTable is the table of the feed's record until the source's columns are known.
 	LikelyTable string
 
@@ -89,7 +92,6 @@ type Feed struct {
 
 	leaders []*leader
 	bad     badRows
-	ratios  []string // splitRatios of the table, as of the last claim or review
 	repeats repeats
 	sharing sharing
 	losses  losses

@@ -51,7 +51,11 @@ func (l *longReader) Next(rec *dataset.Record) error {
 			value = l.repeatValue(&l.report, column, value)
 		}
 		l.given[column] = true
-		if l.report.Values[column] = value; begins && done.Subject != "" {
+		l.report.Values[column] = value
+		if l.marker.isLost(column, value) {
+			l.report.Values = l.marker.marked(l.report.Values)
+		}
+		if begins && done.Subject != "" {
 			done.Values = widened(done.Values, len(l.Columns()))
 			*rec = dataset.Record{Report: done, Line: rec.Line - 1, Guesses: l.guesses}
 			return nil
@@ -92,6 +96,12 @@ func (b *Batch) wholeReports(ctx context.Context, cells []Change) (changes []Cha
 		r := &whole.report
 		if r.Values[c.column] = protocol.Missing; !c.removes {
 			r.Values[c.column], r.Period, r.Year = c.report.Values[0], c.report.Period, c.report.Year
+		}
+		if marker := &b.plan.marker; marker.exists && marker.isRatio(c.column) {
+			r.Values[marker.column] = protocol.Missing
+			if value := r.Values[c.column]; (c.flawed || value < 0) && marker.isLost(c.column, value) {
+				r.Values = marker.marked(r.Values)
+			}
 		}
 	}
 	for i := range changes {

@@ -74,5 +74,8 @@ func (l *longDaysReader) add(rec *dataset.Record) {
 	if before <= rec.Timing.Recency {
 		whole.Report.Values = widened(whole.Report.Values, column+1)
 		whole.Report.Values[column], l.times[id] = value, rec.Timing.Recency
+		if l.marker.isLost(column, value) {
+			whole.Report.Values = l.marker.marked(whole.Report.Values)
+		}
 	}
 }

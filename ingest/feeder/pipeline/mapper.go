@@ -16,6 +16,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/files"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
+	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/ingest/importer/members"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
@@ -34,6 +35,8 @@ type Mapper struct {
 	keyTag    string                    // see Plan
 	aliases   map[string]string         // the name under which a column is read, by its name in the source
 	footprint atomic.Pointer[footprint] // of the last plan
+
+	markerDenial atomic.Pointer[error] // It is nil until withoutMarker has found a denial.
 }
 
 // init checks the options that decide how rows are read.
@@ -71,6 +74,13 @@ func (m *Mapper) NewPlan(ctx context.Context, columns []sqldb.Column) (*Plan, er
 	}
 	if err != nil {
 		return nil, err
+	}
+	if p.HasReports() && m.o.DatedBy == "" {
+		catalog, err := m.record.Catalog(ctx)
+		if err != nil {
+			return nil, err
+		}
+		m.guardRatios(p, importer.RatiosIn(&p.table, catalog.Tables))
 	}
 	p.ordered = !p.IsLong() && ordersBeyond(m.query, p.Names(p.Key))
 	m.footprint.Store(new(m.footprintOf(p)))

@@ -29,7 +29,7 @@ type Plan struct {
 	ordered      bool  // of the rows that share an identity, the last one wins: see ordersBeyond
 	refersByText bool  // the only such field has IDs that are text or bytes
 
-	lost []string // The last bad row has values for these indicators that the table does not get.
+	lost []int // The last row has bad cells in these places of Columns.
 
 	Reserved []int // the places in Columns of the indicators of the feed's Stage
 }

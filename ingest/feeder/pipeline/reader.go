@@ -165,10 +165,13 @@ func (r *Reader) convertNext(rec *dataset.Record) error {
 	case usable:
 		r.salvaged = new(*rec)
 		r.salvages++
+		if cells := r.inheritedCells(&rec.Report); cells != nil {
+			r.bad.doubts.join(r.feed.spelling(rec.Report.Subject), doubt{cells: cells})
+		}
 	default:
 		r.bad.doubts.add(r.feed.doubtOf(r.Plan, &r.Row))
 	}
-	r.bad.add(r.feed.Hash.fields(&r.Row, r.Key), bad, r.lost...)
+	r.bad.add(r.feed.Hash.fields(&r.Row, r.Key), bad)
 	r.scope.noteBadRow()
 	return bad
 }

@@ -57,6 +57,7 @@ func (s *Session) mirrorOnce(ctx context.Context, open func() (*Reader, error)) 
 		return s.Feed.AwaitLeaders(ctx, DigestByReading)
 	}
 	sum, err := s.Feed.mirror(ctx, r, sink, s.Feed.MaxErrors, s.Feed.Holds.MayRemoveMost(), approve)
+	err = s.Feed.Mapper.withoutMarker(r.Plan, err)
 	return r, sum, sink.guard(func() error { return err })
 }
 

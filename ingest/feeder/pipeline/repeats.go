@@ -213,10 +213,7 @@ func (r *Reader) repeatReport(report *protocol.Report, column, rows int) {
 // is missing once two rows have differed.
 func (r *Reader) repeatValue(report *protocol.Report, column int, value float64) float64 {
 	r.repeats.addRows(r.feed.repeatOf(r.Plan, report, column), 1)
-	if report.Values[column] != value {
-		return protocol.Missing
-	}
-	return value
+	return r.agree(&protocol.Report{Values: report.Values[column : column+1]}, &protocol.Report{Values: []float64{value}}).Values[0]
 }
 
 var (

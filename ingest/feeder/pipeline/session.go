@@ -35,13 +35,6 @@ func (s *Session) Claim(ctx context.Context, p *Plan) error {
 	if err != nil {
 		return err
 	}
-	if p != nil && p.HasReports() {
-		catalog, err := f.Record.Catalog(ctx)
-		if err != nil {
-			return err
-		}
-		f.ratios = splitRatios(catalog, table)
-	}
 	if f.Stage != nil {
 		f.Record.QuoteTime, f.Record.QuoteHours = f.Stage.Marker(), f.QuoteHours.Stored()
 	}
@@ -81,7 +74,7 @@ func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next record.Cursor) error {
 	var reasons []string
 	next.Lost = nil // The feed runs, so no column is missing.
-	next.Skipped, next.SkipsSince = s.Feed.bad.count(), s.Feed.uncontainedSince(next.SkipsSince)
+	next.Skipped = s.Feed.bad.count()
 	if rows := s.Feed.bad.summary(); rows != "" {
 		reasons = append(reasons, rows)
 	}
@@ -115,7 +108,7 @@ func (s *Session) Review(ctx context.Context) error {
 }
 
 // ReviewTable requires a copy if the retention of the table has become longer, or another writer
-// has emptied it. It stores whether the source has emptied it, and whether bad rows delay it.
+// has emptied it. It stores whether the source has emptied it.
 func (s *Session) ReviewTable(ctx context.Context) error { return s.completeness.review(ctx, s) }
 
 // FinishRenames completes the renames that a crash has interrupted.

@@ -12,7 +12,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/source"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
-	"github.com/kamaitachi/kamaitachi/ingest/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -159,9 +158,7 @@ func (l *latestRow) offer(c Change, p *Plan) {
 		*l = latestRow{c, 1}
 	case l.recency == c.recency:
 		l.rows++
-		if !p.ordered {
-			c.report, c.flawed = importer.Agreed(&c.report, &l.report), true
-		}
+		c.report, c.flawed = p.agree(&l.report, &c.report), true
 		l.Change = c
 	}
 }

@@ -34,6 +34,8 @@ func (c *contents) histories(ctx context.Context, p *Plan, changes []Change) (ma
 	return all, err
 }
 
+func isSameValue(a, b float64) bool { return a == b || protocol.IsMissing(a) && protocol.IsMissing(b) }
+
 // extend returns a history that ends with the values of a report, and how many of its reports are
 // unchanged.
 func (f *Feed) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ []protocol.Report, same int) {
@@ -41,13 +43,12 @@ func (f *Feed) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ 
 	if n > 0 {
 		r.Values = widened(r.Values, len(history[0].Values))
 	}
-	equal := func(a, b float64) bool { return a == b || protocol.IsMissing(a) && protocol.IsMissing(b) }
 	switch {
 	case n == 0 && r.Values == nil:
 		return nil, 0
 	case n == 0:
 		return f.backfilled(p, []protocol.Report{r}), 0
-	case slices.EqualFunc(history[n-1].Values, r.Values, equal):
+	case slices.EqualFunc(history[n-1].Values, r.Values, isSameValue):
 		return history, n
 	case history[n-1].ReportDate >= r.ReportDate:
 		n--
@@ -150,10 +151,7 @@ func (u *undatedReader) fill(rec *dataset.Record) error {
 			return
 		}
 		u.repeats.addRows(subjectID(r.Subject), 1)
-		if !u.ordered {
-			r = importer.Agreed(&r, &u.current[at].report)
-		}
-		u.current[at].report = r
+		u.current[at].report = u.agree(&u.current[at].report, &r)
 	}
 	for u.places != nil {
 		if err := u.Reader.Next(rec); err == nil {

@@ -61,7 +61,7 @@ func flagRemedies(feed string) Remedies {
 		Option:        func(name, value string) string { return "-" + name + " " + shellword.Quote(value) },
 		Restart:       "start the feeder again",
 		AfterTruncate: "start the feed again to copy the source, or use -on-truncate copy; add -yes if the source now lacks more than half of the rows",
-		AfterBadRow:   "correct the row and start the feed again, or skip bad rows with -max-errors",
+		AfterBadRow:   "correct the row and start the feed again, or raise -max-errors",
 		Overwrite:     "start the feed again with -overwrite",
 		OtherTable:    "run kamaitachi feed drop " + shellword.Quote(feed) + " if the feed has started, and choose another -table",
 	}

@@ -98,8 +98,9 @@ type Disagreement struct {
 }
 
 // Merge joins the rows of one subject that have the same effective time, and sorts them by it.
-// Topics and tags give their union. Of any other attribute, and of the tags of the kind single, the
-// last value wins if the rows are ordered, and otherwise the largest.
+// Topics and tags give their union. Of any other attribute, the last value wins if the rows are
+// ordered, and otherwise it is unset if they differ. The tags of the kind single hold the key,
+// which a subject cannot lack, so the last or else the largest of them wins.
 func Merge(rows []Row, single string, ordered bool) (merged []Row, d Disagreement) {
 	if len(rows) < 2 {
 		return rows, d
@@ -122,6 +123,7 @@ func Merge(rows []Row, single string, ordered bool) (merged []Row, d Disagreemen
 // join returns one row for several, and an attribute in which they disagree.
 func join(rows []Row, single string, ordered bool) (all Row, column string) {
 	all.Key, all.Effective = rows[0].Key, rows[0].Effective
+	var conflicts protocol.SubjectField
 	for _, f := range fields {
 		for i := range rows {
 			if rows[i].Set&f.bit == 0 {
@@ -131,7 +133,7 @@ func join(rows []Row, single string, ordered bool) (all Row, column string) {
 			if before := f.get(&all.Subject); all.Set&f.bit != 0 && before != value {
 				column = cmp.Or(column, f.name)
 				if !ordered {
-					value = max(value, before)
+					conflicts |= f.bit
 				}
 			}
 			f.set(&all.SubjectUpdate, value)
@@ -144,6 +146,7 @@ func join(rows []Row, single string, ordered bool) (all Row, column string) {
 		}
 		all.Topics, all.Tags = append(all.Topics, rows[i].Topics...), append(all.Tags, rows[i].Tags...)
 	}
+	all.Set &^= conflicts
 	var lists version
 	for _, kind := range kindsOf(&all.SubjectUpdate) {
 		texts := all.texts(kind)

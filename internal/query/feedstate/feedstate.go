@@ -28,8 +28,6 @@ type Findings struct {
 	QuoteTime string `json:"quote_time,omitempty"`
 	// Emptied is when the table has lost its last row; 0 = it has not, or that was accepted.
 	Emptied int64 `json:"empty,omitempty"`
-	// SkipsSince is when bad rows began to make results wrong, not just missing; 0 = none does.
-	SkipsSince int64 `json:"skips_since,omitempty"`
 	// Archive says that the source is not expected to get new reports.
 	Archive bool `json:"archive,omitempty"`
 }
@@ -68,9 +66,6 @@ func EmptiedAt(f *protocol.Feed) int64 {
 	}
 	return FindingsOf(f).Emptied
 }
-
-// skipsRows reports whether Findings.SkipsSince is set, without parsing the cursor.
-func skipsRows(f *protocol.Feed) bool { return strings.Contains(f.Cursor, `"skips_since":`) }
 
 // IsArchive returns Findings.Archive, without parsing the cursor.
 func IsArchive(f *protocol.Feed) bool { return strings.Contains(f.Cursor, `"archive":true`) }

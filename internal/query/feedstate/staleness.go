@@ -1,7 +1,6 @@
 package feedstate
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,7 +17,7 @@ func Staleness(feeds []protocol.Feed, tables []string, now int64) (s protocol.St
 		if problem == "" || f.Table != "" && !slices.Contains(tables, f.Table) {
 			continue
 		}
-		if since := missingSince(f); !s.IsStale() || since < s.Since {
+		if since := stoppedSince(f); !s.IsStale() || since < s.Since {
 			s = protocol.Staleness{Code: protocol.NoticeFeedStopped, Since: since,
 				Message: publicName(f, tables[0]) + " " + problem + "; kamaitachi feed status shows why"}
 		}
@@ -34,15 +33,6 @@ func stoppedSince(f *protocol.Feed) int64 {
 	}
 	if emptied := EmptiedAt(f); emptied > 0 {
 		since = min(since, emptied)
-	}
-	return since
-}
-
-// missingSince is stoppedSince for a feed that may also skip rows.
-func missingSince(f *protocol.Feed) int64 {
-	since := stoppedSince(f)
-	if skipsRows(f) {
-		since = min(since, cmp.Or(FindingsOf(f).SkipsSince, since))
 	}
 	return since
 }
@@ -73,19 +63,13 @@ func AppendProblems(dst []byte, feeds []protocol.Feed, now int64) []byte {
 // problemOf returns "" for a feed that keeps its table current. The feed's error is left out: it
 // may quote rows.
 func problemOf(f *protocol.Feed, now int64) string {
-	switch outage := outageOf(f, now); {
-	case f.AwaitsFirstCopy() && !Failing(f) && !Overdue(f, now):
+	if f.AwaitsFirstCopy() && !Failing(f) && !Overdue(f, now) {
 		return "has not finished its first copy"
-	case outage != "":
-		return outage
-	case skipsRows(f):
-		return "skips invalid rows of its source"
 	}
-	return ""
+	return outageOf(f, now)
 }
 
-// outageOf is problemOf for a feed that has stopped. A short first copy is no outage, and skipped
-// rows have an alert of their own.
+// outageOf is problemOf for a feed that has stopped. A short first copy is no outage.
 func outageOf(f *protocol.Feed, now int64) string {
 	switch {
 	case Failing(f) || Overdue(f, now):

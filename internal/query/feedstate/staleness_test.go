@@ -16,7 +16,7 @@ func TestStalenessFollowsTheAgeOfTheEvidence(t *testing.T) {
 	}{
 		{protocol.Feed{Table: "px", Heartbeat: 85, LagMillis: 5000}, 0, protocol.FeedOK, ""},
 		{protocol.Feed{Table: "px", Heartbeat: 99, Cursor: `{"skipped_rows":1}`}, 0, protocol.FeedDegraded, ""},
-		{protocol.Feed{Table: "px", Heartbeat: 99, Cursor: `{"skipped_rows":1,"skips_since":70}`}, 70, protocol.FeedDegraded, "skips invalid rows"},
+		{protocol.Feed{Table: "px", Heartbeat: 99, Cursor: `{"skipped_rows":1,"skips_since":70}`}, 0, protocol.FeedDegraded, ""},
 		{protocol.Feed{Table: "px", Heartbeat: 99, Cursor: `{"skipped_rows":1,"empty":70}`}, 70, protocol.FeedDegraded, "lost all its rows"},
 		{protocol.Feed{Table: "unread", Heartbeat: 1}, 0, protocol.FeedSilent, ""},
 		{protocol.Feed{Table: "px", Heartbeat: 84}, 84, protocol.FeedOK, `"px" has stopped`},

@@ -82,7 +82,6 @@ var wallClocks = []Exception{
 	{"ingest/feeder/quotebook/ledger.go", "whether the time of a quote is in the future"},
 	{"ingest/feeder/quotes/row.go", "the times of quotes, which are data"},
 	{"ingest/feeder/pipeline/completeness.go", "when a table was emptied, for people; the cutoffs of retentions, which are data"},
-	{"ingest/feeder/pipeline/containment.go", "since when bad rows delay a table, for people"},
 	{"ingest/feeder/pipeline/undated.go", "the day from which a value counts, which is data"},
 	{"ingest/feeder/record/status.go", "the time of the last success, for people"},
 	{"bench/compare/feeds.go", "the time of a commit in another process"},

@@ -313,14 +313,22 @@ func TestARowBeyondTheLimitIsABadRow(t *testing.T) {
 			}
 			w.db.Exec("INSERT INTO reports VALUES ('z', '2024-01-01', 5, 2), ('z', '2024-01-02', 6, 3), ('y', '2024-01-01', 4, 3)")
 			w.shows("fin", "degraded", "2024-01-02", "at most 100000 reports")
-			newest("y,y,4\nz,z,5")
-			w.db.Exec("UPDATE reports SET v = 7, n = 4 WHERE n = 2")
-			newest("z,z,7")
+			newest("y,y,4\nz,z,\n") // An older value must not pass for that of the skipped row.
+			w.db.Exec("UPDATE reports SET v = 7, n = 4 WHERE n = 2 OR subject = 'y'")
+			newest("y,y,7\nz,z,\n")
+			if out := w.run(0, words("screen -table fin -columns v")); strings.Contains(out, "feed_stopped") {
+				t.Errorf("the table is delayed:\n%s", out)
+			}
+			w.run(0, w.confirmed("verify fin"), "1 rejected rows")
 			f.stop()
 			w.db.Exec("UPDATE reports SET v = 8 WHERE n = 4; ALTER TABLE reports ADD extra int DEFAULT 1")
 			w.both(keys).says("the table equals the source")
-			newest("z,z,8")
+			newest("y,y,8\nz,z,\n")
 			w.shows("fin", "degraded")
+			w.db.Exec("DELETE FROM reports WHERE v = 6")
+			newest("z,z,8")
+			w.db.Exec("INSERT INTO reports VALUES ('z', '2024-01-02', 6, 5)")
+			newest("z,z,\n")
 			w.db.Exec("DELETE FROM reports WHERE report_date < '1700-02-01'")
 			w.shows("fin", "ok")
 			newest("z,z,6")

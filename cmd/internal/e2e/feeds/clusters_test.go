@@ -40,7 +40,7 @@ func TestClustersDoNotShareASlot(t *testing.T) {
 func TestVerifyFailsOnMoreBadRowsThanTheFeedSkips(t *testing.T) {
 	w := postgres(t, reportsTable)
 	const bad = "INSERT INTO reports (subject, report_date, v) SELECT max(subject) || 'x', '2023-12-31', 'Infinity' FROM reports"
-	w.feed().says("streaming").stop()
+	w.feed("-max-errors", "0").says("streaming").stop()
 	w.db.Exec(bad)
 	w.run(1, w.confirmed("verify fin"), "1 rows of the source are rejected, and the feed skips at most 0")
 	f := w.feed("-max-errors", "1").says("streaming")

@@ -46,7 +46,7 @@ func checkRepeats(w *world, keys string) {
 	for _, w.table = range words("cells fin") {
 		w.eventually(w.difference)
 	}
-	w.run(0, words("screen -table numbers -subjects a -columns v -o csv"), "a,A3,\n")
+	w.run(0, words("screen -table numbers -subjects a -columns v -o csv"), "a,a,\n") // The names conflict too.
 	degraded("3 rows share")
 
 	f.stop()

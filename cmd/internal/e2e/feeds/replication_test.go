@@ -179,14 +179,19 @@ func TestTruncateCanStopAFeed(t *testing.T) {
 	w.change("TRUNCATE reports; INSERT INTO reports SELECT * FROM saved WHERE subject <> 'a'")
 }
 
-func TestBadRowIsNamedAndStopsTheFeed(t *testing.T) {
+func TestABadRowStopsAFeedOnlyBeyondMaxErrors(t *testing.T) {
 	w := postgres(t, reportsTable)
-	f := w.feed().says("streaming")
+	f := w.feed("-max-errors", "0").says("streaming")
 	w.db.Exec("UPDATE reports SET v = 'Infinity' WHERE subject = 'b'")
 	const named = `the row has subject="b", report_date="2023-12-31"`
 	f.ends(1, "column v", named, "-max-errors")
-	w.feed().ends(1, named) // now the copy finds it
+	w.feed("-max-errors", "0").ends(1, named) // now the copy finds it
 	w.rows = withoutBadCells
+	f = w.feed().says("streaming")
+	w.change("UPDATE reports SET v = 'Infinity' WHERE subject = 'a'")
+	w.shows("fin", protocol.FeedDegraded, named)
+	w.change("UPDATE reports SET v = 1 WHERE subject = 'a'")
+	f.stop()
 	f = w.feed("-max-errors", "1").says("streaming")
 	w.change("UPDATE reports SET v = 2 WHERE subject = 'b'; UPDATE reports SET v = 'Infinity' WHERE subject = 'c'")
 	w.db.Exec("UPDATE reports SET v = 'Infinity' WHERE subject = 'd'")
