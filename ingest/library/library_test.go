@@ -42,6 +42,9 @@ func catalogOf(t *testing.T, lines ...string) (catalog []*protocol.Table) {
 
 // filled counts the subjects of tables that have all values, and nothing that a probe looks for.
 func filled(_, where string) (int, error) {
+	if where == usualGap+" is missing" {
+		return 0, nil
+	}
 	if strings.Contains(where, "ln(") || strings.Contains(where, "between") {
 		return 0, nil
 	}
@@ -188,7 +191,7 @@ func TestTheDataDecides(t *testing.T) {
 	catalog := catalogOf(t, "indexes day: close", "px day: close", "f: parent_holder_net_profit/flow profit/flow", "other: revenue/flow")
 	count := func(table, where string) (int, error) {
 		switch {
-		case strings.Contains(where, "parent_holder"), table == "px" && strings.Contains(where, "other."):
+		case where == usualGap+" is missing", strings.Contains(where, "parent_holder"), table == "px" && strings.Contains(where, "other."):
 			return 0, nil
 		case table == "indexes":
 			return 3, nil

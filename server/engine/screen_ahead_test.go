@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// sparsePrices is the setting overdue that keeps a few far-apart prices from being taken for events.
+// sparsePrices is the setting overdue that keeps a few prices from being taken for events.
 const sparsePrices = "100y"
 
 func tablesWithPrices() []protocol.Table {

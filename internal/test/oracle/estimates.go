@@ -5,7 +5,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// This file decides where the rules for estimates apply (docs/reference/as-of.md, Estimates).
+// This file decides where the rules for estimates apply
+// (docs/guides/markets.md#estimates-and-forward-pe).
 
 func (m *Model) holdsEstimates(t *protocol.Table) bool {
 	return t.Forecasts && t.Cadence != protocol.CadenceDay && !m.mistakes("estimates are ordinary reports")

@@ -2,7 +2,8 @@ package screen
 
 import "slices"
 
-// This file finds the current report in a table of estimates (docs/reference/as-of.md, Estimates).
+// This file finds the current report in a table of estimates
+// (docs/guides/markets.md#estimates-and-forward-pe).
 
 // HasCurrent reports whether a subject has a current report in the query's table.
 func (w *World) HasCurrent(of *Subject) bool { return Evaluator{World: w}.top(of).report != nil }

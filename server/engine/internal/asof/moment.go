@@ -34,8 +34,8 @@ type rules struct {
 	timed bool
 	// lagged delays the reports of quarterly tables that have no declare date.
 	lagged bool
-	// storedOwn is set if the query's table holds estimates, but the query is a ranking or a history
-	// and so reads that table by its report dates.
+	// storedOwn is set if the query's table holds estimates, but the query is a ranking or a
+	// history, and so reads that table by its report dates.
 	storedOwn bool
 }
 

@@ -13,9 +13,9 @@ func (c *Catalog) HoldsEstimates(slot int) bool {
 type Estimates struct {
 	// Day is the earliest day of a current report, counted from 1970.
 	Day int32
-	// Prices is the slot of the query's daily or monthly table, if HasPrices is set. A subject whose
-	// periods have all ended by Day then has the estimate of its last day in that table. So a query
-	// without a date still reads a data set that ended years ago.
+	// Prices is the slot of the query's daily or monthly table, if HasPrices is set. A subject
+	// whose periods have all ended by Day then has the estimate of its last day in that table. So a
+	// query without a date still reads a data set that ended years ago.
 	Prices           int32
 	Given, HasPrices bool
 }
