@@ -72,7 +72,7 @@ var Settings = []Setting{
 		Help: "`true` if a monthly or quarterly table holds estimates, " +
 			"or if queries without a date see the future reports of a daily table",
 		Choices: []string{"false", "true"},
-		value: func(t *protocol.Table) any { return Flag{Set: &t.Forecasts, Clear: &t.NoForecasts} },
+		value:   func(t *protocol.Table) any { return Flag{Set: &t.Forecasts, Clear: &t.NoForecasts} },
 	},
 }
 
