@@ -39,6 +39,8 @@ type Fetched[T any] struct {
 	Applied uint64
 	// Unknown is the number of subjects that lack the data to decide the condition of a screen.
 	Unknown int
+	// LeftOut is the number of subjects that a screen has left out as overdue or delisted.
+	LeftOut int
 	// Renamed has the former keys by which the query has listed the subjects of some rows. These
 	// rows have the current keys; see [protocol.CurrentKey].
 	Renamed []protocol.Renamed
@@ -91,7 +93,8 @@ func fetchScreen[T any](ctx context.Context, c Reader, row *rowType, q protocol.
 		}
 	}
 	more := max(q.Offset, 0)+len(r.Rows) < r.Kept
-	f = Fetched[T]{Total: r.Total, Unknown: r.Unknown, More: more, Notices: r.Notices, Stale: r.Stale, Applied: r.Applied, Renamed: r.Renamed}
+	f = Fetched[T]{Total: r.Total, Unknown: r.Unknown, LeftOut: r.LeftOut, More: more,
+		Notices: r.Notices, Stale: r.Stale, Applied: r.Applied, Renamed: r.Renamed}
 	f.Rows, err = collect[T](row, &r)
 	return f, err
 }

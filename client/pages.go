@@ -29,7 +29,7 @@ func (c *Client) Page(ctx context.Context, q protocol.Message, cursor string, r 
 	if op == 0 || reflect.TypeOf(r) != reflect.TypeOf(op.Operation().Reply()) {
 		return "", protocol.Errorf(protocol.CodeBadRequest, "a %T has no pages of the type %T", q, r)
 	}
-	return c.handler(opts).ReadPage(ctx, op, spellEmptyLists(q), cursor, r)
+	return c.handler(opts).ReadPage(ctx, op, spell(q), cursor, r)
 }
 
 // ScreenPages is a loop over Page. It returns the pages of a screen from its Offset on, each as

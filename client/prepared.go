@@ -16,7 +16,7 @@ type Prepared struct{ p *transport.Prepared }
 // bounds what a connection may prepare (protocol.ErrOverloaded), so Close what is not needed. The
 // query is not kept, but the strings of its IDs are.
 func (c *Client) Prepare(ctx context.Context, q protocol.Query, opts ...CallOption) (*Prepared, error) {
-	p, err := c.t.Prepare(ctx, spellEmptyLists(q), merge(opts))
+	p, err := c.t.Prepare(ctx, spell(q), merge(opts))
 	if err != nil {
 		return nil, failed(err)
 	}

@@ -20,14 +20,15 @@ func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result
 	}
 	guesses := guessesOf(opts)
 	if guesses == nil || q.Asked() == nil {
-		return failed(c.t.Query(ctx, spellEmptyLists(q), r, how))
+		return failed(c.t.Query(ctx, spell(q), r, how))
 	}
 	return c.withSpellings(ctx, q.Asked().Table, guesses, opts, func(s spellings) error {
-		return failed(c.t.Query(ctx, spellEmptyLists(s.inQuery(q, guesses)), r, how))
+		return failed(c.t.Query(ctx, spell(s.inQuery(q, guesses)), r, how))
 	})
 }
 
-// Snapshot is Query for one report per subject, ranked and paged.
+// Snapshot is Query for one report per subject, ranked and paged. The ranking of a topic leaves out
+// overdue and delisted subjects, unless q.Fresh is protocol.FreshNone.
 func (c *Client) Snapshot(ctx context.Context, q *protocol.Snapshot, r *protocol.Result, opts ...CallOption) error {
 	return c.Query(ctx, q, r, opts...)
 }

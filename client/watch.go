@@ -39,7 +39,7 @@ type WatchEvent struct {
 // credentials become invalid, or no node serves it within Timeouts.Request. AtLeast and
 // Linearizable apply to the first event.
 func (c *Client) Watch(ctx context.Context, query protocol.Watchable, opts ...CallOption) iter.Seq2[*WatchEvent, error] {
-	w, how := protocol.NewWatch(spellEmptyLists(query)), merge(opts)
+	w, how := protocol.NewWatch(spell(query)), merge(opts)
 	return func(yield func(*WatchEvent, error) bool) {
 		s, err := c.t.Watch(ctx, w, how)
 		if err != nil {

@@ -23,10 +23,11 @@ const (
 
 // openBundle is the bundle of a loop that may still get queries.
 type openBundle struct {
-	call     *call  // nil = there is none
-	deadline uint32 // of its queries, as their headers have it
-	list     protocol.ListRanking
-	frame    []byte // is the memory of withoutIndex
+	call     *call                // nil = there is none
+	deadline uint32               // of its queries, as their headers have it
+	needs    protocol.FeatureSet  // of its queries
+	list     protocol.ListRanking // the request that suits has checked last
+	frame    []byte               // is the memory of withoutIndex
 }
 
 // suits reports whether a request may be part of a bundle. It is well-formed then, and any node
@@ -64,8 +65,9 @@ func (f *front) bundle(s *loopState, conn *wire.Conn, h *protocol.RequestHeader,
 			return err
 		}
 		c = f.newCall(conn, token, h, nil)
-		s.open.call, s.open.deadline = c, h.Deadline
+		s.open.call, s.open.deadline, s.open.needs = c, h.Deadline, 0
 	}
+	s.open.needs |= transport.FeaturesOfList(&s.open.list)
 	c.body = protocol.AppendBundled(c.body, body)
 	c.bundled++
 	return nil
@@ -85,7 +87,7 @@ func (l *loopState) sendBundle() {
 		c.check(l.Forwarder)
 		return
 	}
-	if c.Payload = c.body; !l.SendBundle(&c.AsyncCall, c.bundled) {
+	if c.Payload = c.body; !l.SendBundle(&c.AsyncCall, c.bundled, l.open.needs) {
 		for _, one := range c.split() {
 			one.check(l.Forwarder)
 		}

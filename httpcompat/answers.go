@@ -31,7 +31,7 @@ type Answers struct {
 // v2Marker precedes the body of a route of /api/v2 that a gateway passes on, so that the node
 // applies the rules of that route. A node that does not know it declines the body as invalid JSON.
 // It therefore changes whenever a release responds differently to the same body.
-var v2Marker = []byte("v2.7 ")
+var v2Marker = []byte("v2.8 ")
 
 // maxPassedBytes is the longest JSON that a node passes on. With its header it is within the
 // smallest max_reply of any node or gateway, and an event loop of the gateway can copy it without

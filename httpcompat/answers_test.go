@@ -25,7 +25,7 @@ func TestANodePassesResponsesOnUpToASizeInBytes(t *testing.T) {
 	answers := h.NewAnswers(b.calls(), nil)
 	// The response of 600 rows is too long only because its numbers have many digits.
 	for rows, want := range map[int64]struct{ found, passed bool }{250: {true, true}, 450: {true, true}, 600: {true, false}, days: {}} {
-		body := fmt.Sprintf(`v2.7 {"subjects":[%q],"ids":["1001"],"from":%d,"to":%d}`, key, first, first+(rows-1)*protocol.SecondsPerDay)
+		body := fmt.Sprintf(`v2.8 {"subjects":[%q],"ids":["1001"],"from":%d,"to":%d}`, key, first, first+(rows-1)*protocol.SecondsPerDay)
 		var data protocol.JSON
 		_, found := answers.Find(protocol.OpPeriod, []byte(body))
 		if found {

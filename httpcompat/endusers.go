@@ -74,6 +74,8 @@ func readForEndUser(r *request, named *protocol.Screen, result *screenResult) (n
 	page, err := r.read(ctx, endUserBackend(r), protocol.OpScreen, named, &result.ScreenResult)
 	if err == nil {
 		result.Notices = enduser.RedactNotices(result.Notices)
+		// This would count subjects outside the screen's universe.
+		result.LeftOut = 0
 		r.rows = len(result.Rows)
 	}
 	return page.next, err

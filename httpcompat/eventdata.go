@@ -70,5 +70,6 @@ func appendPositions(dst []byte, c *reorder.Change) []byte {
 func appendCounts(dst []byte, c watch.Counts) []byte {
 	dst = render.AppendInteger(dst, `,"total":`, int64(c.Total))
 	dst = render.AppendInteger(dst, `,"kept":`, int64(c.Kept))
-	return render.AppendInteger(dst, `,"universe":`, int64(c.Universe))
+	dst = render.AppendInteger(dst, `,"universe":`, int64(c.Universe))
+	return render.AppendLeftOut(dst, c.LeftOut)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // schema is what is looked at of a schema in OpenAPI.
@@ -145,6 +146,8 @@ func TestOpenAPIFieldsOfBodies(t *testing.T) {
 			switch name := d.bodySchema(&r); {
 			case r.query != nil && name != r.op.Operation().Method+"Query":
 				t.Errorf("the body of %s is described as %q", r.path, name)
+			case r.mode.V2 && (r.op == protocol.OpSnapshot || r.op == protocol.OpSelectSnapshot):
+				check(name, "cursor", "fresh")
 			case r.mode.Paged:
 				check(name, "cursor")
 			case name != "":

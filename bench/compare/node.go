@@ -146,7 +146,7 @@ func (n *node) newest(ctx context.Context) (*protocol.Result, error) {
 	all := &protocol.Result{IDs: n.market.IDs}
 	for offset := 0; offset < len(n.market.Keys); offset += protocol.MaxLimit {
 		var page protocol.Result
-		q := protocol.Snapshot{View: protocol.View{IDs: n.market.IDs}, Topic: n.market.Topic,
+		q := protocol.Snapshot{View: protocol.View{IDs: n.market.IDs}, Topic: n.market.Topic, Fresh: protocol.FreshNone,
 			Ranking: protocol.Ranking{Offset: offset, Limit: protocol.MaxLimit}}
 		if err := n.sdk.Snapshot(ctx, &q, &page); err != nil {
 			return nil, fmt.Errorf("query the newest values: %w", err)

@@ -28,7 +28,8 @@ export function useAnswer() {
       const { path, body } = requestOf(q)
       const series = q.kind === "period" || q.kind === "recent" // these have no notices
       const found = await get(path, { body: series ? body : { ...body, notices: true }, signal })
-      setAnswer(last => ({ q, rows: rowsOf(q, found), total: found.total, universe: found.universe, unknown: found.unknown, notices: found.notices, before: baseline(last, q) }))
+      setAnswer(last => ({ q, rows: rowsOf(q, found), total: found.total, universe: found.universe, unknown: found.unknown, leftOut: found.left_out,
+        notices: found.notices, before: baseline(last, q) }))
     } catch (error) {
       if (!signal.aborted) setAnswer({ q, rows: [], error: error as Error })
     }

@@ -43,6 +43,7 @@ export const screenerWords = {
   "Holdings chosen by their keys": "持仓按代码顺序选出", "First periods without history": "最初几期缺少历史数据",
   "Ranks of late reports": "延迟发布数据的排名",
   "Most subjects lack data": "多数标的缺少数据", "match, {0} do not, {1} lack data": "个符合，{0} 个不符合，{1} 个缺少数据",
+  "; {0} left out as overdue or delisted": "；{0} 个因过期或已退市而被排除",
   "A last price of 0": "最后价格为 0", "is ignored": "忽略", "is a total loss": "视为全部损失", "number of shares": "股数",
   "A quantile that was empty in a period has no return. Fewer quantiles may help.": "某一期为空的分位组没有收益。可尝试减少分位组数。",
   "Nothing was held: on these dates no match had both the first sort key and a price.": "没有持仓：这些日期没有同时具备第一排序键和价格的匹配项。",

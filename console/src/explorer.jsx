@@ -3,6 +3,7 @@ import { h } from "preact"
 import { useLayoutEffect, useState } from "preact/hooks"
 import { useAnswer } from "./answer.ts"
 import { get } from "./api.js"
+import { LeftOut } from "./counts.tsx"
 import { useDefinitions } from "./definitions.ts"
 import { Export, Same } from "./export.tsx"
 import { know, tableOf } from "./fields.ts"
@@ -123,11 +124,12 @@ function Workspace({ first, firstVisit, hash, visits, theme, user, ...props }) {
 }
 
 function Answer({ answer, move, theme, catalog }) {
-  const { q, rows, total, universe, unknown, error } = answer
+  const { q, rows, total, universe, unknown, leftOut, error } = answer
   if (error) return <section class="answer"><Trouble error={error} /></section>
   return <section class="answer">
     <div class="bar">
-      <span role="status"><strong data-figure="rows">{rows.length}</strong> {t("rows")}{total !== undefined && <span>, <span data-figure="total">{total}</span> {unknown ? fill(t("match, {0} do not, {1} lack data"), universe - total - unknown, unknown) : t("satisfy the condition")}</span>}
+      <span role="status"><strong data-figure="rows">{rows.length}</strong> {t("rows")}{total !== undefined && <span>, <span data-figure="total">{total}</span> {unknown ? fill(t("match, {0} do not, {1} lack data"), universe - total - unknown, unknown) : t("satisfy the condition")}
+        <LeftOut count={leftOut} /></span>}
         <More q={q} rows={rows} total={total} move={move} /></span>
       <span class="right">{q.kind === "screen" && <a href={toHash(q, "screener")}>{t("Open in the screener")}</a>}<Export q={q} catalog={catalog} hash={toHash(q)} /></span>
     </div>

@@ -7,7 +7,7 @@ import { offered, titleOf } from "./fields.ts"
 import { Help } from "./help.jsx"
 import { useLoaded } from "./hooks.ts"
 import { inPlainWords } from "./messages.ts"
-import { byExpressions, hasRanks, hindsight } from "./query.js"
+import { byExpressions, hasRanks, hasUniverse, hindsight } from "./query.js"
 import { SubjectKeys } from "./subjects.jsx"
 import { fromText, toText } from "./text.js"
 import { t } from "./words.js"
@@ -57,7 +57,7 @@ function Fields({ q, change, open, fault, catalog, topics, tags }) {
     {(q.kind === "period" || q.kind === "ranking" || selects) && day("From", "from")}
     {(q.kind === "period" || selects && q.dated) && day("To", "to")}
     {day("Known at", "known")}
-    {byExpressions(q) && <Exceptions q={q} change={change} />}
+    {(byExpressions(q) || hasUniverse(q)) && <Exceptions q={q} change={change} />}
     {q.kind !== "period" && input(q.kind === "recent" ? "Reports of each" : "Rows", "limit", { type: "number", min: 1, max: q.kind === "recent" ? 1000 : 10000 })}
     {(q.kind === "period" || q.kind === "recent") && check("Every declaration", "superseded")}
     {(q.kind === "period" || q.kind === "recent") && check("Adjusted for splits", "adjusted")}
@@ -73,11 +73,12 @@ export const Input = ({ q, change, fault, name, field, wide = false, ...rest }) 
 </Field>
 
 // Exceptions lets a screen see what it leaves out by default: later declarations, and overdue or delisted subjects.
+// A ranking leaves out only the subjects.
 export function Exceptions({ q, change }) {
   const check = (name, field, value) => <label class="check">
     <input type="checkbox" name={value} checked={q[field] === value} onChange={e => change({ [field]: e.currentTarget.checked ? value : "" })} /> {name}
   </label>
-  return <>{check(t("With hindsight"), "known", hindsight)}{check(t("Keep overdue and delisted"), "fresh", "none")}</>
+  return <>{byExpressions(q) && check(t("With hindsight"), "known", hindsight)}{check(t("Keep overdue and delisted"), "fresh", "none")}</>
 }
 
 // Keywords suggests the texts of the tags of a kind.

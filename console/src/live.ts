@@ -32,7 +32,8 @@ async function follow(queries: Query[], signal: AbortSignal, show: (answers: Ans
   for await (const page of client().watchAll(watches, { signal, retryFor: Infinity })) {
     if (page.error) throw page.error
     const i = Number(page.watch), q = queries[i], old = answers[i] && new Map(answers[i].rows.map(row => [row.subject, row]))
-    answers[i] = { q, total: page.total, universe: page.universe, rows: rowsOf(q, page).map((row: Row) => ({ ...row, ticks: old && ticksOf(row, old.get(row.subject)) })) }
+    answers[i] = { q, total: page.total, universe: page.universe, leftOut: page.left_out,
+      rows: rowsOf(q, page).map((row: Row) => ({ ...row, ticks: old && ticksOf(row, old.get(row.subject)) })) }
     delays[i] = page.stale
     if (queries.every((_, n) => answers[n])) show([...answers], delays.filter(stale => !!stale).sort((a, b) => a.since - b.since)[0])
   }

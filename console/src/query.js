@@ -86,11 +86,17 @@ export const hindsight = "latest"
 // knownDay returns the last day whose declarations a query sees, or "" if it sees all. Only a screen takes it from its date.
 export const knownDay = q => q.known === hindsight ? "" : q.known || (byExpressions(q) ? q.at : "")
 
+// hasUniverse reports whether a query is a ranking that leaves out overdue and delisted subjects by default.
+export const hasUniverse = q => q.kind === "ranking" ? !!q.topic : q.kind === "selection" && !q.dated
+
+// freshOf returns the option fresh of a query. A ranking has no spans.
+export const freshOf = q => byExpressions(q) || hasUniverse(q) && q.fresh === "none" ? q.fresh : ""
+
 // requestOf returns the path and body of a query.
 export function requestOf(q) {
   const limit = Number(q.limit) || undefined
   const view = { ids: q.ids, report_type: q.type, known_at: knownDay(q), table: q.table }
-  const ranking = { ...view, field: q.field, order: q.order, limit }
+  const ranking = { ...view, field: q.field, order: q.order, limit, fresh: freshOf(q) }
   const superseded = q.superseded ? true : undefined, adjusted = q.adjusted ? true : undefined
   const bodies = {
     ranking: () => ({ ...ranking, ...(q.topic ? { topic: q.topic } : { subjects: q.subjects }), timestamp: q.at, from: q.from }),
@@ -147,8 +153,8 @@ export function screenOf(q) {
   const [shown, keys] = expressionsOf(q)
   const columns = ranking ? valuesOf(q).map(id => spelled[id] || nameOf(id)) : columnsOf(shown).map(c => c.as ? { as: c.as, of: c.of } : c.of)
   const sort = ranking ? [{ of: nameOf(spelled[q.field] || q.field || "operating_income"), order: q.order }] : keysOf(keys).map(({ of, order }) => ({ of, order }))
-  // A ranking returns stored reports, however old they are and whenever they were declared.
-  const conditions = ranking ? { fresh: "none", known_at: q.known || q.at && hindsight } : { where: q.where, among: q.among, fresh: q.fresh, report_types: q.type, params: paramsOf(q.params) ?? "" }
+  // A ranking returns stored reports, whenever they were declared.
+  const conditions = ranking ? { fresh: hasUniverse(q) ? freshOf(q) : "none", known_at: q.known || q.at && hindsight } : { where: q.where, among: q.among, fresh: q.fresh, report_types: q.type, params: paramsOf(q.params) ?? "" }
   const top_per = q.kind === "screen" && q.top ? { by: q.per, limit: Number(q.top) } : undefined
   return withUsedParams(given({ universe, at: q.at, known_at: q.known, table: q.table, ...conditions, columns, sort, top_per, limit: Number(q.limit) || undefined }))
 }

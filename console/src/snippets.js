@@ -1,7 +1,7 @@
 // The same query for other programs. JSON texts are texts of Go and Python too.
 import { nativeAddress, usersAreAsked } from "./api.js"
 import { paramsText } from "./params.ts"
-import { allRows, columnsOf, expressionsOf, hindsight, keysOf, maxRows, requestOf } from "./query.js"
+import { allRows, columnsOf, expressionsOf, freshOf, hindsight, keysOf, maxRows, requestOf } from "./query.js"
 import { flagsOf, quoted, toText } from "./text.js"
 
 const quote = text => JSON.stringify(text)
@@ -65,17 +65,17 @@ function fieldsOf(q) {
   const ranking = group("Ranking", [["Field", q.field && quote(q.field)], ["Order", order], ["Limit", limit]])
   const range = group("Range", [["From", q.from && instant(q.from, true)], ["To", (q.kind === "period" || q.kind === "selection" && q.dated) && q.to && instant(q.to)]])
   const selection = group("Selection", [["Kind", quote(q.tag)], ["Topic", quote(q.topic)], ["Keyword", q.keyword && quote(q.keyword)], ["Match", q.match === "exact" && "protocol.MatchExact"]])
-  const [columns, keys] = expressionsOf(q)
+  const [columns, keys] = expressionsOf(q), fresh = ["Fresh", freshOf(q) && quote(q.fresh)]
   const screen = [["Table", table], ["Where", q.where && quote(q.where)],
     ["Columns", columns && `[]protocol.ScreenColumn{${columnsOf(columns).map(c => c.as ? `{As: ${quote(c.as)}, Of: ${quote(c.of)}}` : `{Of: ${quote(c.of)}}`).join(", ")}}`],
     ["Sort", keys && `[]protocol.ScreenKey{${keysOf(keys).map(k => `{Of: ${quote(k.of)}${k.order === "asc" ? ", Order: protocol.Ascending" : ""}}`).join(", ")}}`],
     ...universe, ["At", q.at && instant(q.at)], ["KnownAt", q.known === hindsight ? "protocol.At(protocol.MaxTime)" : known], ["Limit", limit],
-    ["Params", q.params && quote(q.params)], ["Among", q.among && quote(q.among)], ["Fresh", q.fresh && quote(q.fresh)], ["ReportTypes", q.type && texts(list(q.type))]]
+    ["Params", q.params && quote(q.params)], ["Among", q.among && quote(q.among)], fresh, ["ReportTypes", q.type && texts(list(q.type))]]
   return {
-    ranking: [...view, ...ranking, ...universe, at, ...range],
+    ranking: [...view, ...ranking, ...universe, at, ...range, fresh],
     period: [...view, ["Subjects", texts(list(q.subjects))], ...range, ["Adjusted", q.adjusted && "true"]],
     recent: [...view, ["Subjects", texts(list(q.subjects))], ["Limit", q.limit], ["Adjusted", q.adjusted && "true"]],
-    selection: [...selection, ...view, ...ranking, ...(q.dated ? [] : [at]), ...range],
+    selection: [...selection, ...view, ...ranking, ...(q.dated ? [] : [at]), ...range, fresh],
     screen: [...screen, ...group("TopPer", [["By", q.top && quote(q.per)], ["Limit", Number(q.top)]])],
     groups: [...group("Screen", screen), ["By", quote(q.by)]],
   }[q.kind].filter(([, v]) => v)

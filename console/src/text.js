@@ -1,6 +1,6 @@
 // A query as a text: what the command line takes behind "kamaitachi".
 import { nativeAddress } from "./api.js"
-import { allRows, byExpressions, empty, hindsight } from "./query.js"
+import { allRows, byExpressions, empty, freshOf, hindsight } from "./query.js"
 import { fill, t } from "./words.js"
 
 // Of each kind its command, the field that stands without a flag, and its flags with their fields.
@@ -10,12 +10,13 @@ const ranking = [["field", "field"], ["order", "order"], ["limit", "limit"]]
 const universe = [["topic", "topic"], ["subjects", "subjects"]]
 const options = [["among", "among"], ["fresh", "fresh"], ["params", "params"], ["report-types", "type"]]
 const kinds = {
-  ranking: { command: "query snapshot", flags: [...universe, ...view, ...ranking, ["at", "at"], ["from", "from"]] },
+  ranking: { command: "query snapshot", flags: [...universe, ...view, ...ranking, ["at", "at"], ["from", "from"], ["fresh", "fresh"]] },
   period: { command: "query period", flags: [["subjects", "subjects"], ...view, ["from", "from"], ["to", "to"], ["superseded", "superseded"], ["adjusted", "adjusted"]] },
   recent: { command: "query recent", flags: [["subjects", "subjects"], ...view, ["limit", "limit"], ["superseded", "superseded"], ["adjusted", "adjusted"]] },
   selection: {
     command: "query select",
-    flags: [["topic", "topic"], ["kind", "tag"], ["keyword", "keyword"], ["match", "match"], ...view, ...ranking, ["period", "dated"], ["at", "at"], ["from", "from"], ["to", "to"]],
+    flags: [["topic", "topic"], ["kind", "tag"], ["keyword", "keyword"], ["match", "match"], ...view, ...ranking, ["period", "dated"], ["at", "at"], ["from", "from"], ["to", "to"],
+      ["fresh", "fresh"]],
   },
   screen: { command: "screen", first: "where", flags: [...universe, ...options, ["columns", "columns"], ["sort", "sort"], ["top-per", "top"], ["by", "per"], ["at", "at"], ...moment, ["limit", "limit"]] },
   groups: { command: "groups", first: "where", flags: [["by", "by"], ["columns", "figures"], ["sort", "ranked"], ...universe, ...options, ["at", "at"], ...moment, ["limit", "limit"]] },
@@ -24,7 +25,7 @@ const switches = ["superseded", "adjusted", "dated"] // fields whose flags have 
 const lists = ["ids", "subjects", "type", "columns", "sort", "figures", "ranked"] // A repeated flag adds to these fields.
 
 // flagsOf returns the parts of a query that are there, [flag, value, field], without the one that has no flag.
-export const flagsOf = q => kinds[q.kind].flags.map(([flag, field]) => [flag, q[field], field]).filter(([, value, field]) =>
+export const flagsOf = q => kinds[q.kind].flags.map(([flag, field]) => [flag, field === "fresh" ? freshOf(q) : q[field], field]).filter(([, value, field]) =>
   value !== "" && !(field === "order" && value === "desc") && !(field === "subjects" && q.topic && q.kind !== "period" && q.kind !== "recent") &&
   !(field === "known" && value === hindsight && !byExpressions(q)) && !(q.kind === "selection" && (q.dated ? field === "at" : field === "to")))
 

@@ -71,6 +71,7 @@ export interface Answer {
   total?: number
   universe?: number
   unknown?: number // subjects that lack the data to decide the condition
+  leftOut?: number // subjects that are overdue or delisted
   notices?: Notice[]
   before?: { q: Query; rows: Row[] } | null // the same query at the previous position of the sliders
   error?: Error

@@ -32,6 +32,15 @@ func (e *Engine) AppendDependencies(dst []Dependency, q protocol.Query) (_ []Dep
 	if len(e.root.Load().Renamed(listedBy(q))) > 0 {
 		return dst, false
 	}
+	if protocol.LeavesOut(q) {
+		// A report of any subject may move the newest day, and so make a member overdue.
+		rt := e.root.Load()
+		slot, ok := rt.Catalog().Find(q.Asked().Table)
+		if !ok || e.judgesByClock(&rt.Root, slot, q) {
+			return dst, false
+		}
+		dst = append(dst, versions.Reports(rt.Catalog().Table(slot).Name))
+	}
 	dst = append(dst, versions.Catalog)
 	if topic != "" {
 		return append(dst, versions.Topic(topic)), true

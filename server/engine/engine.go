@@ -138,6 +138,7 @@ type Engine struct {
 	versions    *versions.Table
 	switches    *caches.Switches
 	derived     *derived.Manager
+	leftOut     derived.LeftOutSets
 	screens     *screen.Service
 	queries     *running.Scheduler
 	pager       *series.Pager

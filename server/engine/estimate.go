@@ -45,13 +45,19 @@ func (e *Engine) HasDerivedView(q protocol.Query, c *protocol.Change) bool {
 	if p.resolvePage(rank, c) != nil || p.resolveDates(c.When(when), span) != nil || p.Empty {
 		return true // it is refused or answered without looking at a subject
 	}
+	p.Set = set
+	if protocol.LeavesOut(q) {
+		if p.resolveDay(e, c.When(when), v.KnownAt); !p.leaveOutCached(e, rankingTime(q, c), v.KnownAt) {
+			return false
+		}
+	}
 	if rt.Catalog().HasFormulas(p.Slot) {
 		var few [8]int
 		if columns := appendNamedFormulas(few[:0], rt.Catalog(), p.Slot, q, c); len(columns) > 0 {
 			formulas := asof.Evaluation{Columns: columns}
 			p.setMoment(&formulas, e, rankingTime(q, c), v.KnownAt)
-			return rt.FindFormulaView(&formulas, p.From).HasIndex(set, p.Column)
+			return rt.FindFormulaView(&formulas, p.From).HasIndex(p.Set, p.Column)
 		}
 	}
-	return rt.HasIndex(p.Slot, &p.filter, &p.DateRange, set, p.Column)
+	return rt.HasIndex(p.Slot, &p.filter, &p.DateRange, p.Set, p.Column)
 }

@@ -26,6 +26,7 @@ type Lists struct {
 	catalog *model.Catalog // in which it was resolved; nil = it was not
 
 	prepared listView // of the query that is executed
+	leftOut  recentLeftOut
 
 	// The answer, from Find to AppendTo.
 	root    *derived.Root
@@ -80,6 +81,9 @@ func (l *Lists) Find(payload []byte) (applied uint64, ok bool) {
 		return 0, false
 	}
 	rt.DefaultTypes(v.slot, &p.filter.TypeChoice)
+	if q.LeavesOut && !l.leftOut.apply(&p, l.e, q.Timestamp) {
+		return 0, false
+	}
 	if (v.computed || rt.Catalog().IsFormula(v.slot, p.Column)) && p.findFormulas(&l.sc.formulas.Evaluation, v.columns) {
 		return l.formulaPage(&p, v, q.Timestamp)
 	}

@@ -50,12 +50,11 @@ func (p *plan) describe(q protocol.Query, c *protocol.Change, sc *scratch) scree
 	audited := screen.Ranking{Asked: q, Column: p.Column, Condition: p.condition(q, c, sc.engine)}
 	switch q := q.(type) {
 	case *protocol.Snapshot:
-		audited.Timestamp, audited.Bounded = c.When(q.Timestamp), q.Range.From.Given
-		audited.Listed = q.Subjects
+		audited.Timestamp, audited.Listed = c.When(q.Timestamp), q.Subjects
 	case *protocol.SelectSnapshot:
-		audited.Timestamp, audited.Bounded = c.When(q.Timestamp), q.Range.From.Given
+		audited.Timestamp = c.When(q.Timestamp)
 	}
-	if p.Set.Kind != "" || !p.Distinct {
+	if !p.Set.IsWholeTopic() || !p.Distinct {
 		var own model.Resolver // that of sc holds the plan's list
 		audited.Subjects.Numbers = p.Root.Distinct(&sc.Resolver, slices.Clone(p.Root.Matching(&p.Set, p.Numbers, &own)))
 	}

@@ -158,11 +158,7 @@ func TestNoticeOfStaleReports(t *testing.T) {
 		{&protocol.Screen{Fresh: protocol.FreshNone}, ""},
 		{&protocol.Screen{Where: "px.close > 0"}, ""},
 		{&protocol.Screen{Fresh: "1d"}, "stale 3: fresh leaves out every subject on 2021-06-30, because the newest report is of 2021-03-31"},
-		{rankedBy("equity", protocol.Snapshot{}),
-			"stale 1: among the matches, the reports of 1 subject are older than 550d on 2021-03-31; set from to 2019-09-28"},
-		{rankedBy("equity", protocol.Snapshot{Range: protocol.Range{From: protocol.At(day("2019-09-28"))}}), ""},
-		{rankedBy("equity", protocol.Snapshot{Ranking: protocol.Ranking{Limit: 2}}), ""},
-		{rankedBy("equity", protocol.Snapshot{Where: "equity > 0"}), `stale 1: *add report_date >= date("2019-09-28") to the condition`},
+		{rankedBy("equity", protocol.Snapshot{}), ""},
 	})
 	if _, cached := e.AppendDependencies(nil, rankedBy("revenue", protocol.Snapshot{Notices: true})); cached {
 		t.Error("a ranking with notices can be cached, but they depend on the date")

@@ -14,6 +14,7 @@ import (
 // or not. It is made once, and then goes one way:
 //
 //	resolve.go  query          -> plan
+//	leftout.go  plan           -> plan without overdue and delisted subjects, where the query asks for that
 //	screen.go   plan           -> plan of those subjects that satisfy a condition, where there is one
 //	pick.go     plan           -> candidates: the subjects that have a report which counts, with their sort keys
 //	rank        candidates     -> page
@@ -91,6 +92,11 @@ func (p *plan) answer(q protocol.Query, c *protocol.Change, sc *scratch, r *prot
 	}
 	if p.Root.Share() != nil {
 		if err := p.checkLocal(q, sc); err != nil {
+			return err
+		}
+	}
+	if protocol.LeavesOut(q) && !p.Empty {
+		if err := p.leaveOut(q, c, sc, nil); err != nil {
 			return err
 		}
 	}

@@ -261,6 +261,50 @@ func livePageOf(memo *impact.Memo) *screen.LivePage {
 	return memo.State.(*screen.LivePage)
 }
 
+// leaveOut removes the overdue and delisted subjects from a resolved ranking. shards is nil unless
+// the ranking runs on all shards. Each shard then removes only its own subjects, and caches
+// nothing, because its versions do not cover the reports of the other shards.
+func (p *plan) leaveOut(q protocol.Query, c *protocol.Change, sc *scratch, shards *exchange.Exchange) error {
+	topic, _ := q.Scope()
+	var t derived.RankedTopic
+	if err := p.describeTopic(&t, sc.engine, topic, rankingTime(q, c), q.Asked().KnownAt); err != nil {
+		return err
+	}
+	var subjects model.LeftOut
+	cached := false
+	if shards == nil {
+		subjects, cached = sc.engine.leftOut.Find(p.Root, &t)
+	}
+	if !cached {
+		var err error
+		if subjects, err = p.findLeftOut(&t, sc, shards); err != nil {
+			return err
+		}
+		if shards == nil {
+			sc.engine.leftOut.Store(p.Root, &t, subjects)
+		}
+	}
+	p.Root.LeaveOut(&p.Selection, subjects, &sc.Resolver)
+	return nil
+}
+
+// findLeftOut judges all members of a topic, so that its selections share the result.
+func (p *plan) findLeftOut(t *derived.RankedTopic, sc *scratch, shards *exchange.Exchange) (model.LeftOut, error) {
+	c := screen.Condition{Moment: t.Moment, Subjects: p.Selection}
+	c.Filter, c.Dates = t.Limits.Select(t.Types)
+	members := p.Root.TopicMembers(t.Name)
+	if p.Past {
+		members = p.Root.TopicAt(t.Name, p.Day)
+	}
+	s := screen.Plan{Session: sc.beginScreen(p.Root), Shards: shards}
+	defer s.Session.End()
+	subjects, err := s.LeftOut(&c, members)
+	if errors.Is(err, ErrExpensive) { // For a ranking, event loops expect only this error.
+		err = ErrNotResident
+	}
+	return subjects, err
+}
+
 // satisfy keeps the subjects of a ranking whose newest report that counts satisfies its condition,
 // in their order. shards is nil unless it runs on all of them.
 func (p *plan) satisfy(q protocol.Query, c *protocol.Change, sc *scratch, shards *exchange.Exchange) (err error) {

@@ -191,6 +191,9 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		if p.named = q.Listed(q.Subjects); (p.named == 0) == (q.Topic == "") {
 			return protocol.Errorf(protocol.CodeBadRequest, "exactly one of subjects and topic is required")
 		}
+		if err := protocol.CheckFresh(q.Fresh); err != nil {
+			return err
+		}
 		p.resolveDay(sc.engine, c.When(q.Timestamp), q.KnownAt)
 		if q.Topic != "" {
 			if err := p.Root.ResolveSet(&p.Selection, model.SubjectSet{Topic: q.Topic}, &sc.Resolver); err != nil {
@@ -199,6 +202,9 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		}
 		return p.resolveRanking(&q.Ranking, c, q.Timestamp, &q.Range)
 	case *protocol.SelectSnapshot:
+		if err := protocol.CheckFresh(q.Fresh); err != nil {
+			return err
+		}
 		p.resolveDay(sc.engine, c.When(q.Timestamp), q.KnownAt)
 		if err := p.Root.ResolveSelection(&p.Selection, &q.Selection, &sc.Resolver); err != nil {
 			return err

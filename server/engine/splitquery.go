@@ -28,7 +28,7 @@ type splitQuery struct {
 // queryOnShards runs this engine's part of a job whose request is a query.
 func queryOnShards(j *scatter.Job, sc *scratch, result *protocol.Result) error {
 	q := splitQuery{job: j, sc: sc, query: j.Request.Message.(protocol.Query), change: &j.Request.Change, result: result}
-	err := j.BeginQuery(sc.workspace(), &q)
+	err := j.BeginQuery(sc.workspace(), &q, sc.beginScreen)
 	if err != nil {
 		return err
 	}
@@ -66,6 +66,20 @@ func (s *splitQuery) Reads() (model.Reads, error) { return s.reads(s.query, s.sc
 
 // Subjects implements scatter.Query.
 func (s *splitQuery) Subjects() []uint32 { return s.Numbers }
+
+// AsScreen implements scatter.Query. A plain ranking of the present has the newest day of a screen,
+// which the coordinator caches and sends with the request. That saves a round trip.
+func (s *splitQuery) AsScreen() *protocol.Screen {
+	q := s.query
+	if !protocol.LeavesOut(q) || protocol.Condition(q) != "" || s.findFormulas(&s.sc.formulas.Evaluation, s.columns) {
+		return nil
+	}
+	v := q.Asked()
+	if rankingTime(q, s.change).Given || v.KnownAt.Given || len(v.ReportTypes) > 0 || s.Root.Catalog().Table(s.Slot).Forecasts {
+		return nil
+	}
+	return &protocol.Screen{Table: v.Table}
+}
 
 // keepOwned narrows the plan to the subjects of this shard, and returns those of all shards.
 func (s *splitQuery) keepOwned() []uint32 {

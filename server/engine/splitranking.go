@@ -21,6 +21,11 @@ import (
 //
 // A ranking by day takes these steps for all days at once.
 func (s *splitQuery) mergeRanking() error {
+	if protocol.LeavesOut(s.query) {
+		if err := s.leaveOut(s.query, s.change, s.sc, s.job.Shards); err != nil {
+			return err
+		}
+	}
 	notices := protocol.WantsNotices(s.query)
 	var audited screen.Ranking
 	if notices {

@@ -116,7 +116,7 @@ func runCacheHistory(seed uint64, off caches.Set) (used caches.Set, err error) {
 	if setup.someOff {
 		// Each bit of the two factors is set half of the time, so a quarter of the caches are off.
 		mixed := seed * 0x9e3779b97f4a7c15
-		off |= caches.Set(mixed>>32) & caches.Set(mixed)
+		off |= caches.Set(mixed>>32|mixed<<32) & caches.Set(mixed)
 	}
 	history := cachetest.New(seed, cachetest.Options{Steps: setup.steps, Wide: setup.wide, Scope: setup.scope})
 	setup.options.Clock, setup.options.Disabled, setup.uncachedTwin = history, off, true

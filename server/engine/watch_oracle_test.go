@@ -172,6 +172,9 @@ func (w *watching) check(q protocol.Message) error {
 	want, rejected := new(protocol.ScreenResult), error(nil)
 	if screen, ok := q.(*protocol.Screen); ok {
 		rejected = w.twin.Screen(screen, want)
+		if screen.EndUserRows > 0 { // An end user must not learn this count.
+			want.LeftOut = 0
+		}
 	} else if r := new(protocol.Result); w.twin.Engine.Query(q.(protocol.Query), r) == nil {
 		want = protocol.RankingPage(r)
 	} else {

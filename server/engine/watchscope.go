@@ -95,8 +95,10 @@ func rankingAsScreen(rt *derived.Root, sc *scratch, q protocol.Query) (_ *protoc
 	if err != nil {
 		return nil, reads, err
 	}
-	s := &protocol.Screen{Table: q.Asked().Table, Where: protocol.Condition(q), ReportTypes: q.Asked().ReportTypes,
-		Fresh: protocol.FreshNone}
+	s := &protocol.Screen{Table: q.Asked().Table, Where: protocol.Condition(q), ReportTypes: q.Asked().ReportTypes}
+	if !protocol.LeavesOut(q) {
+		s.Fresh = protocol.FreshNone
+	}
 	s.Topic, s.Subjects = q.Scope()
 	return s, p.formulaReads(sc), nil
 }

@@ -111,6 +111,7 @@ def screen(grouped: bool, offset: int = 0) -> Callable[[Dict[str, Any], int], Ta
         table = _listing(columns, len(rows), applied)
         table.total = answer["total"]
         table.about = {"kept": answer["kept"], "universe": answer["universe"]}
+        table.left_out = answer.get("left_out", 0)
         table.unknown = answer.get("unknown", 0)  # the page of a watch has neither this nor formats
         table._formats = {column["name"]: text for column, text in zip(answer["columns"], answer.get("formats", ()))}
         table.more = max(offset, 0) + len(rows) < answer["kept"]
@@ -144,6 +145,7 @@ def _of_dates(dates: Sequence[int], tables: List[Table], counts: Sequence[str], 
     table.dates = _listing(columns, len(days), applied)
     table.notices = of_dates(dates, [date.notices for date in tables])
     table._formats, table.renamed = rows._formats, rows.renamed
+    table.left_out_by_date = [date.left_out for date in tables]
     table.more = any(date.more for date in tables)
     table._indexes, table._rows_by_date = [date.applied for date in tables], [len(date) for date in tables]
     return table
@@ -158,7 +160,7 @@ def groups(answer: Dict[str, Any], applied: int, offset: int = 0) -> Table:
     rows = len(answer["names"])
     columns = {"group": texts(answer["names"]), **_screened_columns(answer["columns"], rows)}
     table = _listing(columns, rows, applied)
-    table.total = answer["total"]
+    table.total, table.left_out = answer["total"], answer.get("left_out", 0)
     table.about = {name: answer[name] for name in ("groups", "ungrouped", "universe")}
     table.more = max(offset, 0) + rows < answer["groups"]
     table.notices = notices_of(answer)

@@ -15,6 +15,8 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Callable, Dict, Generator, Generic, List, NamedTuple, Optional, Tuple, TypeVar, Union
 
 from ._cluster import Cluster, Node
+from ._features import RELEASE_0_8
+from ._fresh import without_fresh
 from ._messages import OPERATIONS, PONG
 from ._msgpack import pack
 from ._notices import marked
@@ -130,6 +132,7 @@ class Call(Generic[T]):
     _begun: Optional[Error] = None  # the fault of a write that may have been carried out
     _began: float = field(default_factory=time.monotonic)
     _numbered: bool = False  # the last try had numbers in place of its subjects
+    _older: bool = False  # the node of the current try runs release 0.7.0
     _named: bool = False  # it is to name them, since a node did not know their numbers
     #: What the current try demands. It also covers the client's own writes.
     demands: Demands = field(init=False)
@@ -157,6 +160,7 @@ class Call(Generic[T]):
         It also passes over a node that is behind, and sets the demands for the try."""
         self._require_current()
         self._demand_own_writes()
+        self._older = RELEASE_0_8 not in features
         needs = self.request.needs
         if needs and needs not in features:
             raise UnsupportedError(f"the node or gateway runs a version without the feature {needs}: upgrade it")
@@ -223,7 +227,7 @@ class Call(Generic[T]):
         if fields is not None and self.request.writes:
             fields = {**fields, "client": self.origin[0], "sequence": self.origin[1]}
         elif fields is not None:
-            fields = self._by_number(fields)
+            fields = self._by_number(without_fresh(self.request.operation, fields) if self._older else fields)
         return pack(OPERATIONS[self.request.operation][1].write(fields))
 
     def _by_number(self, fields: Dict[str, Any]) -> Dict[str, Any]:

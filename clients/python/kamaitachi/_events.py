@@ -103,7 +103,7 @@ def _page(event: Fields, index: int) -> Page:
     if any(len(values) != len(data["rows"]) for values in lists):
         raise ProtocolError(f"malformed watch event: a column does not have {len(data['rows'])} values")
     rows = [_Row(head, tuple(values)) for head, *values in zip(data["rows"], *lists)]
-    counts = {name: data[name] for name in ("total", "kept", "universe")}
+    counts = {name: data.get(name, 0) for name in ("total", "kept", "universe", "left_out")}
     columns = [(column["name"], column["type"]) for column in data["columns"]]
     return Page(counts, columns, rows, index, staleness_of(event.get("stale")), tuple(data.get("renamed", ())))
 

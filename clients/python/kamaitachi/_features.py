@@ -18,8 +18,11 @@ REQUIRED: List[str] = [
     "local_midnights", "rows_table", "add_topics", "overdue", "forecasts", "stale_replies", "former_keys",
 ]
 
+#: The feature of all fields that release 0.8.0 has added.
+RELEASE_0_8 = "release_0_8"
+
 #: A server may lack these features, so a request that uses one names it in Request.needs. Those of later releases belong here.
-OPTIONAL: List[str] = ["watch", "panel", *(setting.feature for setting in SETTINGS if setting.feature)]
+OPTIONAL: List[str] = ["watch", "panel", RELEASE_0_8, *(setting.feature for setting in SETTINGS if setting.feature)]
 
 FEATURES: List[str] = [*REQUIRED, *OPTIONAL]
 

@@ -21,6 +21,7 @@ from . import _answers as answers
 from ._asked import MORE, SUPERSEDED, Names, first, limited, names, ranking, selected, selection, view
 from ._calls import Request
 from ._feeds import feeds
+from ._fresh import fresh_of_ranking
 from ._market import in_market, local_range, with_local_periods
 from ._notices import Staleness, marked, warn
 from ._pages import MAX_PAGE, at_one_index, joined_by_day, paged, table_indexes
@@ -73,11 +74,13 @@ def snapshot(
     end: Optional[Time] = None,
     report_types: Optional[Names] = None,
     table: Union[str, int] = "",
+    fresh: str = "",
 ) -> Request[Table]:
     """Asks for one report of each subject, the newest one, ranked by a field.
 
     The subjects are a list, all of a topic, or those of a topic that have a tag of a kind whose text
-    contains the keyword (exact: is the keyword).
+    contains the keyword (exact: is the keyword). The overdue and delisted subjects of a topic are left out, as in a
+    screen; ``fresh="none"`` keeps them.
 
     ``at`` takes the newest reports whose period had ended by then, ``known_at`` only what had been declared by
     then. ``start`` and ``end`` bound the dates of the reports.
@@ -90,6 +93,7 @@ def snapshot(
         "timestamp": upper(at),
         "notices": 1,
         "range": bounds(start, end),
+        "fresh": fresh_of_ranking(fresh, named=not topic),
     }
     if tag:
         if subjects is not None:

@@ -64,6 +64,10 @@ class Table:
     unknown: int = 0
     #: Of a screen at many dates: that count for each row of ``dates``.
     unknown_by_date: Sequence[int] = ()
+    #: Of a screen or of groups at one date: how many subjects are left out as overdue or delisted.
+    left_out: int = 0
+    #: Of a screen or of groups at many dates: that count for each row of ``dates``.
+    left_out_by_date: Sequence[int] = ()
     #: What the answer says besides. Of a screen: "universe", the subjects that it was asked of, and "kept", those that
     #: top_per has left; of groups: "universe", "groups" and "ungrouped"; of an explanation: 1 or 0 for "member" of the
     #: universe, "reported" and "passes".
@@ -190,6 +194,10 @@ class Table:
             lines.append(f"{self.total:,} match, {failing:,} do not, {self.unknown:,} lack data")
         if counts := [count for count in self.unknown_by_date if count]:
             lines.append(f"up to {max(counts):,} lack data, at {len(counts):,} of {len(self.unknown_by_date):,} dates")
+        if self.left_out:
+            lines.append(f"{self.left_out:,} left out as overdue or delisted")
+        if counts := [count for count in self.left_out_by_date if count]:
+            lines.append(f"up to {max(counts):,} left out as overdue or delisted, at {len(counts):,} of {len(self.left_out_by_date):,} dates")
         return lines
 
 
@@ -236,4 +244,5 @@ def _like(other: Table, columns: Mapping[str, Column], rows: int) -> Table:
     table.applied, table.more, table.total, table.about, table.dates = other.applied, other.more, other.total, other.about, other.dates
     table.notices, table.unknown, table._formats = other.notices, other.unknown, other._formats
     table.unknown_by_date, table.stale, table.renamed = other.unknown_by_date, other.stale, other.renamed
+    table.left_out, table.left_out_by_date = other.left_out, other.left_out_by_date
     return table

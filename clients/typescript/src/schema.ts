@@ -566,6 +566,8 @@ export interface components {
             total: number;
             kept: number;
             universe: number;
+            /** @description Subjects that are not in `universe` because they are overdue or delisted. Omitted if 0, and for an end user */
+            left_out?: number;
             stale?: components["schemas"]["Staleness"];
             changes: components["schemas"]["RowChange"][];
         };
@@ -799,6 +801,11 @@ export interface components {
             ungrouped: number;
             /** Format: int64 */
             universe: number;
+            /**
+             * Format: int64
+             * @description Subjects that are not in `universe` because they are overdue or delisted. Omitted if 0, and for an end user
+             */
+            left_out?: number;
             /** Format: int64 */
             groups: number;
             /** Format: int64 */
@@ -880,6 +887,11 @@ export interface components {
              * @description Subjects that were tested: those with an eligible report
              */
             universe: number;
+            /**
+             * Format: int64
+             * @description Subjects that are not in `universe` because they are overdue or delisted. Omitted if 0, and for an end user
+             */
+            left_out?: number;
             /**
              * Format: int64
              * @description The number of groups, before `offset` and `limit`
@@ -1094,6 +1106,8 @@ export interface components {
             total: number;
             kept: number;
             universe: number;
+            /** @description Subjects that are not in `universe` because they are overdue or delisted. Omitted if 0, and for an end user */
+            left_out?: number;
             stale?: components["schemas"]["Staleness"];
             /** @description The longest time between events */
             heartbeat_ms: number;
@@ -1545,6 +1559,11 @@ export interface components {
             universe: number;
             /**
              * Format: int64
+             * @description Subjects that are not in `universe` because they are overdue or delisted. Omitted if 0, and for an end user
+             */
+            left_out?: number;
+            /**
+             * Format: int64
              * @description Subjects that lack the data to decide the condition. Counted only with notices, and omitted if 0
              */
             unknown?: number;
@@ -1634,6 +1653,11 @@ export interface components {
              * @description Subjects that were tested: those with an eligible report
              */
             universe: number;
+            /**
+             * Format: int64
+             * @description Subjects that are not in `universe` because they are overdue or delisted. Omitted if 0, and for an end user
+             */
+            left_out?: number;
             /**
              * Format: int64
              * @description Subjects that lack the data to decide the condition. Counted only with notices, and omitted if 0
@@ -1747,6 +1771,11 @@ export interface components {
             /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
             where?: string;
             /**
+             * @description `none` keeps overdue and delisted subjects. By default they are left out, unless the query names them
+             * @enum {string}
+             */
+            fresh?: "" | "none";
+            /**
              * Format: int64
              * @description Rows to skip; default 0, which -1 also selects
              */
@@ -1842,6 +1871,11 @@ export interface components {
             order?: number | string;
             /** @description A condition that the subject's report must satisfy. See docs/reference/expressions.md */
             where?: string;
+            /**
+             * @description `none` keeps overdue and delisted subjects. By default they are left out, unless the query names them
+             * @enum {string}
+             */
+            fresh?: "" | "none";
             /**
              * Format: int64
              * @description Rows to skip; default 0, which -1 also selects

@@ -156,6 +156,7 @@ class Stream<ID extends string> {
     const changes = message.changes?.map((change: Schemas["RowChange"]) => named(old, change))
     const page: LivePage<ID> = event === "page" ? message : { ...old, ...message, changes, data: applied(old.data, changes) }
     if (!message.stale) delete page.stale
+    if (!message.left_out) delete page.left_out
     this.pages.set(page.watch, page)
     this.outage.connected(page.watch)
     this.#heartbeat = page.heartbeat_ms

@@ -100,3 +100,16 @@ describe("staleness", { concurrency: true, timeout: 60_000 }, () => {
     assert.equal((await next(2, "disconnected")).stale.since, 1000)
   })
 })
+
+test("a change without left_out clears that count", async t => {
+  const event = (name, fields) => `event: ${name}\ndata: ${JSON.stringify({ watch: "screen", applied_index: 1, ...fields })}\n\n`
+  const server = createServer((_, response) => response.write(event("page", { heartbeat_ms: 5000, left_out: 2, data: [] }) + event("change", { changes: [] })))
+  await new Promise(resolve => server.listen(0, "127.0.0.1", resolve))
+  t.after(() => server.close().closeAllConnections())
+  const counts = []
+  for await (const page of new Client({ url: `http://127.0.0.1:${server.address().port}` }).watch({})) {
+    counts.push(page.left_out)
+    if (page.changes) break
+  }
+  assert.deepEqual(counts, [2, undefined])
+})

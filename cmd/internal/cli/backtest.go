@@ -130,6 +130,7 @@ func screenAtDates(ctx context.Context, l *link, format string, q *protocol.Back
 	})
 	if err == nil && format == "table" {
 		printMostUnknown(l.Err, q.Dates, results)
+		printMostLeftOut(l.Err, q.Dates, func(date int) int { return results[date].LeftOut })
 	}
 	return err
 }
@@ -147,5 +148,22 @@ func printMostUnknown(w io.Writer, dates []int64, results []*protocol.ScreenResu
 	}
 	if affected > 0 {
 		fmt.Fprintf(w, "data is missing at %d of %d dates, most on %s: %s\n", affected, len(dates), protocol.AppendDay(nil, dates[worst]), screenCounts(results[worst]))
+	}
+}
+
+// printMostLeftOut names the date at which the most subjects are overdue or delisted, if any are.
+func printMostLeftOut(w io.Writer, dates []int64, leftOut func(date int) int) {
+	affected, worst := 0, 0
+	for i := range dates {
+		if leftOut(i) > 0 {
+			affected++
+		}
+		if leftOut(i) > leftOut(worst) {
+			worst = i
+		}
+	}
+	if affected > 0 {
+		fmt.Fprintf(w, "overdue or delisted subjects are left out at %d of %d dates, most on %s: %d (-fresh none keeps them)\n",
+			affected, len(dates), protocol.AppendDay(nil, dates[worst]), leftOut(worst))
 	}
 }

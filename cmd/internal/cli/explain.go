@@ -91,8 +91,10 @@ func groupsCommand(l link) *cobra.Command {
 				return groupsGrid(g), nil
 			})
 			if err == nil && format == "table" && len(q.Dates) == 0 {
-				fmt.Fprintf(l.Err, "%d of %d subjects satisfy the condition, %d without a group; %d of %d groups are shown\n",
-					g.Total, g.Universe, g.Ungrouped, len(g.Names), g.Groups)
+				fmt.Fprintf(l.Err, "%d of %d subjects satisfy the condition, %d without a group; %d of %d groups are shown%s\n",
+					g.Total, g.Universe, g.Ungrouped, len(g.Names), g.Groups, leftOutNote(g.LeftOut))
+			} else if err == nil && format == "table" {
+				printMostLeftOut(l.Err, q.Dates, func(date int) int { return g.Dates[date].LeftOut })
 			}
 			q.TopPer.By = q.By // where atExpression looks for a grouping
 			return l.withOtherTables(ctx, atExpression(err, &q.Screen), q.Table)

@@ -148,6 +148,7 @@ type asked struct {
 	subjects []string
 	topic    string
 	where    string
+	fresh    string
 	at       protocol.Instant
 	span     protocol.Range
 	note     string // a warning about the answer
@@ -215,9 +216,10 @@ func askSnapshot(f *pflag.FlagSet, a *asked) asker {
 	f.StringVar(&a.topic, "topic", "", "all subjects of this `topic`")
 	momentVar(f, &a.at, "at", times.Upper, "the newest reports as of this `date` or UTC second")
 	a.whereFlag(f)
+	a.freshFlag(f)
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
 		q := protocol.Snapshot{View: a.view, Ranking: a.ranking, Subjects: a.subjects, Topic: a.topic,
-			Timestamp: a.at, Range: a.span, Where: a.where, Notices: true}
+			Timestamp: a.at, Range: a.span, Where: a.where, Notices: true, Fresh: a.fresh}
 		return rankingGrid(ctx, c, &q, &q.Ranking)
 	}
 }
@@ -235,6 +237,17 @@ func rankingGrid(ctx context.Context, c *client.Client, q protocol.Query, rankin
 
 func (a *asked) whereFlag(f *pflag.FlagSet) {
 	f.StringVar(&a.where, "where", "", "only subjects whose newest report satisfies this `condition` (docs/reference/expressions.md)")
+}
+
+func (a *asked) freshFlag(f *pflag.FlagSet) {
+	f.Func("fresh", "`none` keeps the overdue and delisted subjects of a topic", func(v string) error {
+		if v != protocol.FreshNone {
+			return errors.New("a ranking accepts only none; to limit the age of its reports, use -from")
+		}
+		a.fresh = v
+		return nil
+	})
+	choices(f, "fresh", protocol.FreshNone)
 }
 
 func askPeriod(f *pflag.FlagSet, a *asked) asker {
@@ -285,6 +298,7 @@ func askSelect(f *pflag.FlagSet, a *asked) asker {
 	a.spanFlags(f)
 	momentVar(f, &a.at, "at", times.Upper, "the newest reports as of this `date` or UTC second")
 	a.whereFlag(f)
+	a.freshFlag(f)
 	var sel protocol.Selection
 	f.StringVar(&sel.Kind, "kind", "concept", "`kind` of tag that subjects must have")
 	f.StringVar(&sel.Topic, "topic", "", "`topic` that subjects must be in")
@@ -309,7 +323,7 @@ func askSelect(f *pflag.FlagSet, a *asked) asker {
 			g, err = rankingGrid(ctx, c, &q, &q.Ranking)
 		} else {
 			q := protocol.SelectSnapshot{Selection: sel, View: a.view, Ranking: a.ranking, Timestamp: a.at, Range: a.span,
-				Where: a.where, Notices: true}
+				Where: a.where, Notices: true, Fresh: a.fresh}
 			g, err = rankingGrid(ctx, c, &q, &q.Ranking)
 		}
 		if err == nil && len(g.rows) == 0 {

@@ -56,7 +56,7 @@ func screenCommand(l link) *cobra.Command {
 				return screenGrid(r, q.TopPer.By != ""), nil
 			})
 			if err == nil && *format == "table" {
-				fmt.Fprintf(l.Err, "%s; %d are shown\n", screenCounts(r), len(r.Rows))
+				fmt.Fprintf(l.Err, "%s; %d are shown%s\n", screenCounts(r), len(r.Rows), leftOutNote(r.LeftOut))
 			}
 			return l.withOtherTables(ctx, atExpression(err, &q.Screen), q.Table)
 		}
@@ -74,6 +74,14 @@ func screenCounts(r *protocol.ScreenResult) string {
 		counts += fmt.Sprintf("; %d matches are the first of their groups", r.Kept)
 	}
 	return counts
+}
+
+// leftOutNote ends a line of counts with the number of overdue and delisted subjects, if any.
+func leftOutNote(count int) string {
+	if count == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; %d left out as overdue or delisted (-fresh none keeps them)", count)
 }
 
 func keptNote(r *protocol.ScreenResult) string {

@@ -16,6 +16,7 @@ type eventLine struct {
 	Total    int               `json:"total"`
 	Kept     int               `json:"kept"`
 	Universe int               `json:"universe"`
+	LeftOut  int               `json:"left_out,omitempty"`
 	Renamed  map[string]string `json:"renamed,omitempty"`
 	Data     []json.RawMessage `json:"data,omitzero"`
 	Changes  []changeLine      `json:"changes,omitzero"`
@@ -41,7 +42,8 @@ type changeLine struct {
 
 // writeEvent writes an event as one line.
 func writeEvent(w io.Writer, e *client.WatchEvent) (err error) {
-	line := eventLine{Index: e.Index, Total: e.Page.Total, Kept: e.Page.Kept, Universe: e.Page.Universe, Stale: staleLine(e.Stale)}
+	line := eventLine{Index: e.Index, Total: e.Page.Total, Kept: e.Page.Kept, Universe: e.Page.Universe, LeftOut: e.Page.LeftOut,
+		Stale: staleLine(e.Stale)}
 	g := pageGrid(e.Page)
 	if e.Reset {
 		line.Event, line.Data = protocol.WatchPage.String(), make([]json.RawMessage, len(g.rows))

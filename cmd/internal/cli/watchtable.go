@@ -64,8 +64,8 @@ func (w *watchTable) write(to io.Writer, maxRows int) error {
 	for i := range g.rows {
 		g.rows[i] = slices.Insert(g.rows[i], 0, textCell(marks[i]))
 	}
-	fmt.Fprintf(to, "%s, index %d: %d of %d subjects satisfy the condition%s; %d are shown\n", w.at.Format(time.TimeOnly), w.event.Index,
-		page.Total, page.Universe, keptNote(page), len(g.rows))
+	fmt.Fprintf(to, "%s, index %d: %d of %d subjects satisfy the condition%s; %d are shown%s\n", w.at.Format(time.TimeOnly), w.event.Index,
+		page.Total, page.Universe, keptNote(page), len(g.rows), leftOutNote(page.LeftOut))
 	if len(left) > 0 {
 		fmt.Fprint(to, "left: ", strings.Join(left, ", "))
 	}

@@ -64,7 +64,7 @@ func (w *wiredPreparer) cut() {
 }
 
 func (w *wiredPreparer) Prepare(q protocol.Query) (oracletest.Prepared, error) {
-	p, err := w.client.Prepare(context.Background(), q)
+	p, err := w.client.Prepare(context.Background(), oracletest.RankingForSDK(q))
 	if err != nil {
 		return nil, err
 	}

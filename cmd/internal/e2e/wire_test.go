@@ -136,7 +136,7 @@ func (w *wired) removed(write *protocol.Write) func(protocol.Removed, error) (ui
 }
 
 func (w *wired) Query(q protocol.Query, r *protocol.Result) error {
-	return w.client.Query(context.Background(), q, r)
+	return w.client.Query(context.Background(), oracletest.RankingForSDK(q), r)
 }
 
 func (w *wired) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) error {

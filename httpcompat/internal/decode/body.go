@@ -26,12 +26,13 @@ type body struct {
 	selection                  protocol.Selection
 	oneType                    [1]string // reportType as a list
 	where                      string    // a condition
-	notices                    bool      // they are requested
-	superseded                 bool      // every declaration is shown
-	adjusted                   bool      // for splits
-	usual                      bool      // the query names no indicators, and asks for the usual ones
-	tellsMore                  bool      // The response says whether rows follow the page of a ranking.
-	noPeriods                  bool      // The list of periods is present and empty.
+	fresh                      string
+	notices                    bool // they are requested
+	superseded                 bool // every declaration is shown
+	adjusted                   bool // for splits
+	usual                      bool // the query names no indicators, and asks for the usual ones
+	tellsMore                  bool // The response says whether rows follow the page of a ranking.
+	noPeriods                  bool // The list of periods is present and empty.
 }
 
 // reset empties the body and keeps its memory, unless a list has grown large.
@@ -120,6 +121,9 @@ var analysisFields = fieldSet{
 	"where":   func(b *body, r *reader) { b.where = r.OptionalText() },
 	"notices": func(b *body, r *reader) { b.notices = r.OptionalBool() },
 }
+
+// freshField is the field by which a ranking keeps overdue and delisted subjects.
+var freshField = fieldSet{"fresh": func(b *body, r *reader) { b.fresh = r.OptionalText() }}
 
 var selectionField = fieldSet{"selection": (*body).readSelection}
 

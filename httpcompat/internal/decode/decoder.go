@@ -23,7 +23,11 @@ type Decoder struct {
 func (d *Decoder) Query(op protocol.Op, data []byte) (protocol.Query, error) {
 	k := &queryKinds[op]
 	d.reader.reset(data)
-	if err := d.body.read(&d.reader, k.fields); err != nil {
+	fields := k.fields
+	if d.reader.V2 && fieldsV2[op] != nil {
+		fields = fieldsV2[op]
+	}
+	if err := d.body.read(&d.reader, fields); err != nil {
 		return nil, err
 	}
 	if d.reader.Legacy {
@@ -33,6 +37,10 @@ func (d *Decoder) Query(op protocol.Op, data []byte) (protocol.Query, error) {
 	q, err := k.fill(&d.body, &d.queries)
 	if err == nil && d.reader.Legacy {
 		acceptLegacyScope(q)
+	}
+	if err == nil && d.reader.V2 {
+		err = protocol.CheckFresh(d.body.fresh)
+		protocol.SpellFresh(q)
 	}
 	if err == nil && op == protocol.OpRecent {
 		d.reader.notePeriods(d.body.periods, d.queries.recent.Periods)

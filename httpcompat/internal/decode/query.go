@@ -33,6 +33,13 @@ var queryKinds = [protocol.MaxOp + 1]queryKind{
 	}},
 }
 
+// fieldsV2 replaces the fields of some operations on the routes of /api/v2. The rankings of all
+// other routes keep every subject, as those of the legacy server did.
+var fieldsV2 = [protocol.MaxOp + 1]fieldSet{
+	protocol.OpSnapshot:       union(snapshotFields, freshField),
+	protocol.OpSelectSnapshot: union(selectSnapshotFields, freshField),
+}
+
 // queries has the memory for each kind of query; an exchange uses one of them.
 type queries struct {
 	snapshot       protocol.Snapshot
@@ -92,7 +99,7 @@ const (
 var usualIDs = []string{protocol.OperatingIncome, "parent_holder_net_profit"}
 
 func (b *body) snapshot(q *protocol.Snapshot) (err error) {
-	*q = protocol.Snapshot{Topic: b.topic, Timestamp: b.timestamp, Where: b.where, Notices: b.notices}
+	*q = protocol.Snapshot{Topic: b.topic, Timestamp: b.timestamp, Where: b.where, Notices: b.notices, Fresh: b.fresh}
 	if err = b.fillView(&q.View, withSubject); err != nil {
 		return err
 	}
@@ -151,7 +158,7 @@ func (b *body) recent(q *protocol.Recent) (err error) {
 }
 
 func (b *body) selectSnapshot(q *protocol.SelectSnapshot) (err error) {
-	*q = protocol.SelectSnapshot{Selection: b.selection, Timestamp: b.timestamp, Where: b.where, Notices: b.notices}
+	*q = protocol.SelectSnapshot{Selection: b.selection, Timestamp: b.timestamp, Where: b.where, Notices: b.notices, Fresh: b.fresh}
 	if err = b.fillView(&q.View, withSubject); err != nil {
 		return err
 	}

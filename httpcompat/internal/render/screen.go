@@ -8,6 +8,7 @@ func AppendScreen(dst []byte, r *protocol.ScreenResult, grouped bool) []byte {
 	dst = AppendInteger(dst, `"total":`, int64(r.Total))
 	dst = AppendInteger(dst, `,"kept":`, int64(r.Kept))
 	dst = AppendInteger(dst, `,"universe":`, int64(r.Universe))
+	dst = AppendLeftOut(dst, r.LeftOut)
 	if r.Unknown > 0 { // 0 may also mean that the node has not counted
 		dst = AppendInteger(dst, `,"unknown":`, int64(r.Unknown))
 	}
@@ -21,6 +22,15 @@ func AppendScreen(dst []byte, r *protocol.ScreenResult, grouped bool) []byte {
 		dst = append(values.appendRow(BeginScreenRow(dst, &r.Rows[i], grouped), i), '}')
 	}
 	return append(dst, ']')
+}
+
+// AppendLeftOut appends the count of overdue and delisted subjects, unless it is 0. That may also
+// mean that an older node has not counted them, or that the user must not know.
+func AppendLeftOut(dst []byte, count int) []byte {
+	if count == 0 {
+		return dst
+	}
+	return AppendInteger(dst, `,"left_out":`, int64(count))
 }
 
 // BeginScreenRow appends a row up to the object of its values.
@@ -78,6 +88,7 @@ func AppendGroups(dst []byte, r *protocol.GroupList) []byte {
 	dst = AppendInteger(dst, `"total":`, int64(r.Total))
 	dst = AppendInteger(dst, `,"ungrouped":`, int64(r.Ungrouped))
 	dst = AppendInteger(dst, `,"universe":`, int64(r.Universe))
+	dst = AppendLeftOut(dst, r.LeftOut)
 	dst = AppendInteger(dst, `,"groups":`, int64(r.Groups))
 	dst = AppendInteger(dst, `,"applied_index":`, int64(r.Applied))
 	dst = append(dst, `,"data":[`...)

@@ -224,11 +224,16 @@ func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint
 	call.user = user
 	call.requester = b
 	m := protocol.Prepare{Op: p.op, Query: p.query}
-	call.setPayload(m.AppendTo(call.buf[:0]))
-	c.submit(call)
-	<-call.done
+	payload, err := payloadFor(c, protocol.OpPrepare, p.needs, m.AppendTo(call.buf[:0]))
+	if err == nil {
+		call.setPayload(payload)
+		c.submit(call)
+		<-call.done
+	} else {
+		call.stage, call.err, call.unsent = StageCheck, err, true
+	}
 	var h protocol.Handle
-	err := call.err
+	err = call.err
 	fault := &Error{Op: call.op, Addr: c.addr, Stage: call.stage, Unsent: call.unsent}
 	switch {
 	case err != nil: // No response arrived.

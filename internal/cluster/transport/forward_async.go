@@ -152,13 +152,14 @@ func (f *Forwarder) SendJSON(a *AsyncCall, op protocol.Op, body []byte, key stri
 }
 
 // SendBundle queues a.Payload, which must be an encoded protocol.Bundle with the given number of
-// queries. They must be short queries of the operation a.Op that any node can serve.
+// queries. They must be short queries of the operation a.Op that any node can serve, provided that
+// it has the features in needs.
 //
 // SendBundle returns false, and queues nothing, if no node can take the bundle immediately. The
 // response is a protocol.Bundle, unless its code or the call's error is protocol.ErrUnsupported.
-func (f *Forwarder) SendBundle(a *AsyncCall, queries int) (sent bool) {
+func (f *Forwarder) SendBundle(a *AsyncCall, queries int, needs protocol.FeatureSet) (sent bool) {
 	a.Flags |= protocol.FlagBundle
-	a.req = request{op: a.Op, extraQueries: queries - 1, raw: &a.RawRequest, reply: &a.Reply}
+	a.req = request{op: a.Op, needs: needs, extraQueries: queries - 1, raw: &a.RawRequest, reply: &a.Reply}
 	return f.sendNow(a)
 }
 

@@ -36,6 +36,7 @@ func (r *requestInspector) inspect(raw *RawRequest, req *request) error {
 	if raw.Op == protocol.OpSnapshot && r.list.Check(raw.Payload) {
 		// The response has at most protocol.MaxListed rows, so the zero values apply: classQuick,
 		// and any node.
+		req.needs = FeaturesOfList(&r.list)
 		return nil
 	}
 	m := r.requests[raw.Op]
@@ -59,4 +60,12 @@ func (r *requestInspector) inspect(raw *RawRequest, req *request) error {
 	req.class, req.key = routeOf(raw.Op, m)
 	req.needs = raw.Op.RequestFeatures(m)
 	return nil
+}
+
+// FeaturesOfList returns the features that a node needs to decode a plain ranking.
+func FeaturesOfList(l *protocol.ListRanking) protocol.FeatureSet {
+	if l.LeavesOut {
+		return omittable
+	}
+	return 0
 }

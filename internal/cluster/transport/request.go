@@ -284,7 +284,7 @@ func (c *Client) attempt(ctx context.Context, call *call, req *request, history 
 	if req.raw != nil && req.raw.Flags&conn.unsupportedFlags != 0 {
 		return history.fault(call, StageCheck, errLacksFlag, certainlyUnsent)
 	}
-	if req.needs&^conn.features != 0 {
+	if !req.fits(conn) {
 		return history.fault(call, StageCheck, errTooOld(conn, req.needs), certainlyUnsent)
 	}
 	if call.mayWaitForOwnWrites(conn) {
@@ -335,6 +335,12 @@ func (c *Client) exchange(ctx context.Context, call *call, req *request, history
 		call.setPayload(c.encodeList(req, conn, call.buf[:0]))
 	} else {
 		req.encode(call)
+	}
+	if req.needs&^conn.features != 0 {
+		var err error
+		if call.payload, err = payloadFor(conn, req.op, req.needs, call.payload); err != nil {
+			return history.fault(call, StageCheck, err, certainlyUnsent)
+		}
 	}
 	call.needs = req.needs
 	conn.submit(call)

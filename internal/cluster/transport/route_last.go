@@ -30,14 +30,15 @@ type routeKind struct {
 	op       protocol.Op
 	flags    protocol.Flags
 	minIndex uint64
+	needs    protocol.FeatureSet
 }
 
 // routeKind returns the call's kind. ok is true only for a small, plain query that any node can
 // serve. A bundle is excluded, because it has enough queries to deserve its own routing decision.
 func (a *AsyncCall) routeKind() (_ routeKind, ok bool) {
-	suitsAnyNode := a.req.key == "" && a.req.needs == 0 && a.req.prepared == nil
+	suitsAnyNode := a.req.key == "" && a.req.prepared == nil
 	ok = suitsAnyNode && a.req.class == classQuick && a.Flags&protocol.FlagBundle == 0
-	return routeKind{a.Op, a.call.flags, a.call.minIndex}, ok
+	return routeKind{a.Op, a.call.flags, a.call.minIndex, a.req.needs}, ok
 }
 
 // remember caches the route that pickConn has chosen for a query. It does so only if the node's

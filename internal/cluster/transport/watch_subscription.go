@@ -87,10 +87,11 @@ func (s *subscription) start(ctx context.Context, call *call, history *attemptHi
 		h.Flags |= protocol.FlagUser
 		h.User = []byte(call.user)
 	}
-	if s.stream.needs&^s.conn.features != 0 {
-		return history.fault(call, StageCheck, errTooOld(s.conn.conn, s.stream.needs), certainlyUnsent)
+	payload, err := payloadFor(s.conn.conn, protocol.OpWatch, s.stream.needs, s.stream.payload)
+	if err == nil {
+		err = s.conn.enqueue(&h, payload)
 	}
-	if err := s.conn.enqueue(&h, s.stream.payload); err != nil {
+	if err != nil {
 		return history.fault(call, StageCheck, err, certainlyUnsent)
 	}
 	select {

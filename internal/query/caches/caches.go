@@ -14,7 +14,7 @@ import (
 
 // Set is a set of caches and accelerators. docs/internals/design.md#caches and
 // server/engine/DESIGN.md describe them.
-type Set uint32
+type Set uint64
 
 // These are the members of a Set.
 const (
@@ -65,6 +65,8 @@ const (
 	SearchIndex
 	// Replies is the reply cache of a node, with the hot responses of its event loops.
 	Replies
+	// LeftOutSets are the overdue and delisted members of the topics of rankings.
+	LeftOutSets
 
 	// All has every member.
 	All Set = 1<<iota - 1
@@ -76,7 +78,7 @@ var names = [...]string{
 	"summaries", "time index", "months", "indexed results", "sorted indexes", "rank columns",
 	"row caches", "as-of views", "formula views", "past members", "key sets", "owned sets", "programs",
 	"linking", "sheets", "day passes", "sweeps", "live pages", "diagnoses", "newest days",
-	"censuses", "list orders", "direct path", "search index", "replies",
+	"censuses", "list orders", "direct path", "search index", "replies", "left-out sets",
 }
 
 // Members yields each member as a set of its own.
@@ -104,7 +106,7 @@ func (s Set) String() string {
 type Switches struct {
 	// Off must not change after the first query.
 	Off  Set
-	used atomic.Uint32
+	used atomic.Uint64
 }
 
 // On reports whether a cache may be used.
@@ -114,7 +116,7 @@ func (s *Switches) On(cache Set) bool { return s.Off&cache == 0 }
 // memory, so queries on different cores do not contend.
 func (s *Switches) NoteUse(cache Set) {
 	if s.Used()&cache == 0 {
-		s.used.Or(uint32(cache))
+		s.used.Or(uint64(cache))
 	}
 }
 

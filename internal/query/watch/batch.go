@@ -53,6 +53,7 @@ type batch struct {
 const (
 	absent   = -1 // it is not in the universe
 	rejected = -2 // by the condition
+	leftOut  = -3 // as overdue or delisted
 )
 
 // conditionColumn is the column of a screen's condition. Subjects that fail it stay in the result
@@ -72,16 +73,25 @@ func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *im
 		return protocol.ErrTooLarge
 	}
 	renamed := scope.Renamed(union)
-	result, err := r.query(ctx, b.widen(scope, b.former.resolve(feeds[0].plan, union, renamed, len(b.positions))), nil)
+	query := b.widen(scope, b.former.resolve(feeds[0].plan, union, renamed, len(b.positions)))
+	result, err := r.query(ctx, query, nil)
 	if err != nil {
 		return err
+	}
+	if hideLeftOut(feeds[0].query, result); result.LeftOut > 0 {
+		reported, err := r.reported(ctx, query.(*protocol.Screen), result)
+		if err != nil {
+			return err
+		}
+		// Those in the universe get their true marks below.
+		b.mark(feeds[0].plan, reported, leftOut)
 	}
 	if b.members != nil && result.Total < result.Universe {
 		members, err := r.members(ctx, b.members, result.Universe)
 		if err != nil {
 			return err
 		}
-		b.reject(feeds[0].plan, members)
+		b.mark(feeds[0].plan, members, rejected)
 	}
 	if !scope.Valid() || !slices.Equal(renamed, scope.Renamed(union)) {
 		return errReplan
@@ -169,15 +179,26 @@ func (r *runner) members(ctx context.Context, q *protocol.Screen, count int) (ke
 	return keys, nil
 }
 
-// reject marks subjects as rejected, until locate finds them in the result.
-func (b *batch) reject(p *plan, keys []string) {
+// reported returns the subjects of a batch's result that are in its universe or were left out.
+func (r *runner) reported(ctx context.Context, q *protocol.Screen, result *protocol.ScreenResult) ([]string, error) {
+	if q.Among != "" {
+		// No single screen lists them without the subjects that fail among.
+		return nil, errUnbatched
+	}
+	everyone := membersOf(*q)
+	everyone.Fresh = protocol.FreshNone
+	return r.members(ctx, everyone, result.Universe+result.LeftOut)
+}
+
+// mark gives subjects a mark in place of a position, until locate finds them in the result.
+func (b *batch) mark(p *plan, keys []string, mark int32) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, key := range keys {
 		if id, listed := b.former.standIns[key]; listed {
-			b.positions[id] = rejected
+			b.positions[id] = mark
 		} else if id, listed := p.ids[key]; listed && int(id) < len(b.positions) {
-			b.positions[id] = rejected
+			b.positions[id] = mark
 		}
 	}
 }
@@ -210,7 +231,7 @@ func (b *batch) pageOf(subjects []int32) *page {
 	const wordCount = protocol.MaxLimit/64 + 1
 	var words [wordCount]uint64
 	var used [wordCount/64 + 1]uint64
-	total, failed := 0, 0
+	total, failed, dropped := 0, 0, 0
 	for _, id := range subjects {
 		if at := b.positions[id]; at >= 0 {
 			words[at>>6] |= 1 << (at & 63)
@@ -218,6 +239,8 @@ func (b *batch) pageOf(subjects []int32) *page {
 			total++
 		} else if at == rejected {
 			failed++
+		} else if at == leftOut {
+			dropped++
 		}
 	}
 	rows, row := make([]*Row, min(max(total-b.offset, 0), b.limit)), -b.offset
@@ -233,7 +256,7 @@ func (b *batch) pageOf(subjects []int32) *page {
 	}
 	p := &page{layout: b.all.layout, rows: rows}
 	if b.counted {
-		p.Counts = Counts{Total: total, Kept: total, Universe: total + failed}
+		p.Counts = Counts{Total: total, Kept: total, Universe: total + failed, LeftOut: dropped}
 	}
 	return p
 }

@@ -19,6 +19,7 @@ const (
 	Delta                // JSON with only the changed values
 	olderNative          // for clients without protocol.FeatureStaleness
 	nativeWithoutRenamed // for clients without protocol.FeatureFormerKeys
+	nativeWithoutLeftOut // for clients without protocol.FeatureRelease08
 
 	formats = iota
 )
@@ -85,6 +86,7 @@ func (e *Event) AppendNative(dst []byte) []byte {
 var (
 	stalenessFeature  = protocol.FeatureSetOf(protocol.FeatureStaleness)
 	formerKeysFeature = protocol.FeatureSetOf(protocol.FeatureFormerKeys)
+	leftOutFeature    = protocol.FeatureSetOf(protocol.FeatureRelease08)
 )
 
 // AppendNativeFor is AppendNative for a client with these features.
@@ -95,12 +97,18 @@ func (e *Event) AppendNativeFor(dst []byte, have protocol.FeatureSet) []byte {
 		format = olderNative
 	case have&formerKeysFeature == 0 && e.Kind() == protocol.WatchPage && len(e.page.renamed) > 0:
 		format = nativeWithoutRenamed
+	case have&leftOutFeature == 0 && e.page != nil && e.page.LeftOut != 0:
+		format = nativeWithoutLeftOut
 	default:
 		return e.AppendNative(dst)
 	}
 	return e.appendWith(dst, format, func(d *differ, dst []byte) []byte {
 		m := d.messageOf(e)
-		if m.Data.Renamed = nil; format == olderNative {
+		m.Data.LeftOut = 0
+		if format != nativeWithoutLeftOut {
+			m.Data.Renamed = nil
+		}
+		if format == olderNative {
 			m.Stale = protocol.Staleness{}
 		}
 		return m.AppendTo(dst)

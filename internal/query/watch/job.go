@@ -136,6 +136,9 @@ func (r *runner) take(cancel context.CancelFunc) (*job, *impact.Scope) {
 // errReplan means that the catalog changed while a query ran.
 var errReplan = errors.New("the plan is out of date")
 
+// errUnbatched means that the feeds of a batch must run their own queries.
+var errUnbatched = errors.New("the lists cannot share a query")
+
 func (r *runner) runNext() {
 	ctx, cancel := context.WithCancel(r.hub.ctx)
 	defer cancel()

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // memo is what a node keeps of the last result of a feed's own query, so that the next result costs
@@ -21,6 +22,7 @@ func (r *runner) ownPage(ctx context.Context, f *followed) (*page, uint64, error
 		f.countMemo(0)
 		return nil, 0, err
 	}
+	hideLeftOut(f.query, result)
 	var p *page
 	if f.memo.Reused == nil {
 		p = f.pageOf(result)
@@ -32,6 +34,14 @@ func (r *runner) ownPage(ctx context.Context, f *followed) (*page, uint64, error
 		f.memo = memo{}
 	}
 	return p, result.Applied, nil
+}
+
+// hideLeftOut removes the count of overdue and delisted subjects from the result of an end user,
+// who must learn nothing of the subjects outside the screen's universe.
+func hideLeftOut(query protocol.Message, result *protocol.ScreenResult) {
+	if q, isScreen := query.(*protocol.Screen); isScreen && q.EndUserRows > 0 {
+		result.LeftOut = 0
+	}
 }
 
 // countMemo sets the memory of the feed's memo. It reports false if there is no room for it.

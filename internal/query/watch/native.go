@@ -93,7 +93,11 @@ func (d *differ) appendNative(dst []byte, e *Event) []byte {
 // appendData appends the protocol.ScreenResult of d.sent, which is not empty.
 func (d *differ) appendData(dst []byte) []byte {
 	const fields = 4 // without the columns
-	dst = appendArray(dst, fields+min(len(d.Columns), 1))
+	if d.LeftOut != 0 {
+		dst = appendArray(dst, fieldsWithLeftOut)
+	} else {
+		dst = appendArray(dst, fields+min(len(d.Columns), 1))
+	}
 	for _, n := range [...]int{d.Total, d.Kept, d.Universe} {
 		dst = appendCount(dst, n)
 	}
@@ -103,14 +107,24 @@ func (d *differ) appendData(dst []byte) []byte {
 		dst = append(dst, r.native.encoded[:r.native.subjectEnd]...)
 		d.cells[i] = int(r.native.subjectEnd)
 	}
-	if len(d.Columns) > 0 {
+	if len(d.Columns) > 0 || d.LeftOut != 0 {
 		dst = appendArray(dst, len(d.Columns))
 	}
 	for k := range d.Columns {
 		dst = d.appendColumn(dst, &d.Columns[k])
 	}
+	if d.LeftOut != 0 {
+		dst = appendCount(append(dst, defaultsBeforeLeftOut...), d.LeftOut)
+	}
 	return dst
 }
+
+// LeftOut is the last field of a protocol.ScreenResult. The fields between the columns and LeftOut
+// have their defaults in a change: no notices, 0 unknown, no formats, and no renamed keys.
+const (
+	fieldsWithLeftOut     = 10
+	defaultsBeforeLeftOut = "\x90\x00\x90\x90"
+)
 
 // appendColumn appends the protocol.ScreenValues with the next cell of each row in d.sent.
 func (d *differ) appendColumn(dst []byte, c *protocol.ScreenValues) []byte {

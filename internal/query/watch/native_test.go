@@ -23,7 +23,7 @@ func randomText(rnd *rand.Rand) string {
 // one of two sets of values, so that results have rows in common.
 func randomResult(rnd *rand.Rand, seed uint64, types []protocol.ValueType, subjects int) *protocol.ScreenResult {
 	count := func() int { return []int{0, 127, 128, 255, 256, 65535, 65536}[rnd.IntN(7)] }
-	r := &protocol.ScreenResult{Total: count(), Kept: count(), Universe: count()}
+	r := &protocol.ScreenResult{Total: count(), Kept: count(), Universe: count(), LeftOut: count() * rnd.IntN(2)}
 	for k, typ := range types {
 		r.Columns = append(r.Columns, protocol.ScreenValues{Name: strings.Repeat("c", 2*k), Type: typ})
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // Counts are those of a protocol.ScreenResult.
-type Counts struct{ Total, Kept, Universe int }
+type Counts struct{ Total, Kept, Universe, LeftOut int }
 
 // page is one result of a feed. Its contents are immutable.
 type page struct {
@@ -63,6 +63,6 @@ func (p *page) use(delta int32) (own, whole int) {
 
 // fill makes r a result with the counts of the page and some of its rows.
 func (p *page) fill(r *protocol.ScreenResult, rows []*Row) {
-	r.Total, r.Kept, r.Universe, r.Renamed = p.Total, p.Kept, p.Universe, nil
+	r.Total, r.Kept, r.Universe, r.LeftOut, r.Renamed = p.Total, p.Kept, p.Universe, p.LeftOut, nil
 	p.layout.fill(r, rows)
 }

@@ -166,7 +166,7 @@ func (p *plan) complete(rows []*Row, r *protocol.ScreenResult, previous []*Row, 
 	if len(p.ids) == 0 {
 		p.latest = rows
 	}
-	return &page{Counts: Counts{r.Total, r.Kept, r.Universe}, layout: p.layout, rows: rows, renamed: r.Renamed}
+	return &page{Counts: Counts{r.Total, r.Kept, r.Universe, r.LeftOut}, layout: p.layout, rows: rows, renamed: r.Renamed}
 }
 
 func rowAt(rows []*Row, i int) *Row {

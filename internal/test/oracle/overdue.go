@@ -43,6 +43,9 @@ var MistakesAsOf = []string{
 	"an initial status counts in the past",
 	"named subjects leave too",
 	"a watchlist loses its rows",
+	"among counts as left out",
+	"a ranking keeps everyone",
+	"a ranking of a list leaves out too",
 	"overdue values are read",
 	"an overdue step 0 is read",
 	"within does not lift the limit",
@@ -237,7 +240,7 @@ func (s *screened) leavesAsDelisted(key string) bool {
 // its status.
 func (s *screened) keepsRow(key string) bool {
 	switch {
-	case s.q.Fresh == "none", s.purpose == ofCondition:
+	case s.q.Fresh == "none", s.purpose == ofCondition && !s.leavesOut:
 		return true
 	case s.purpose == ofPortfolio:
 		return false

@@ -38,7 +38,7 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 			sorts[of] = append(sorts[of], judge.Key(key, of))
 		}
 	}
-	r.Total = len(passed)
+	r.Total, r.LeftOut = len(passed), s.countLeftOut()
 	slices.SortFunc(passed, func(a, b *screen.Subject) int {
 		for i, key := range s.q.Sort {
 			if c := s.compareSorted(sorts[a][i], sorts[b][i], key.Order); c != 0 {
@@ -159,6 +159,7 @@ func DiffScreens(want, got *protocol.ScreenResult) string {
 	expect(&d, want.Total, got.Total, "total")
 	expect(&d, want.Kept, got.Kept, "kept")
 	expect(&d, want.Universe, got.Universe, "universe")
+	expect(&d, want.LeftOut, got.LeftOut, "left out")
 	expect(&d, want.Unknown, got.Unknown, "unknown")
 	d.renamed(want.Renamed, got.Renamed)
 	expect(&d, len(want.Rows), len(got.Rows), "number of rows")

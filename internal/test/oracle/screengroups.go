@@ -37,7 +37,7 @@ func (m *Model) groupsAt(q *protocol.Groups, l *protocol.GroupList) error {
 	matches := slices.DeleteFunc(slices.Clone(s.world.Subjects), func(of *screen.Subject) bool {
 		return s.where != nil && s.judge(s.world).Key(s.where, of) != true
 	})
-	*l = protocol.GroupList{Applied: m.applied, Universe: len(s.world.Subjects), Total: len(matches)}
+	*l = protocol.GroupList{Applied: m.applied, Universe: len(s.world.Subjects), Total: len(matches), LeftOut: s.countLeftOut()}
 	groups, keys, grouping := map[string][]*screen.Subject{}, map[string]any{}, s.judge(s.world.Among(matches))
 	for _, of := range matches {
 		own := m.groupsOf(grouping.Value(by, of))
@@ -78,6 +78,7 @@ func DiffGroups(want, got *protocol.GroupList) string {
 	d.applied(want.Applied, got.Applied)
 	expect(&d, fmt.Sprint(want.Total, want.Ungrouped, want.Universe, want.Groups), fmt.Sprint(got.Total, got.Ungrouped, got.Universe, got.Groups),
 		"total, ungrouped, universe, groups")
+	expect(&d, want.LeftOut, got.LeftOut, "left out")
 	expect(&d, fmt.Sprintf("%q", want.Names), fmt.Sprintf("%q", got.Names), "names")
 	expect(&d, len(want.Columns), len(got.Columns), "number of columns")
 	expect(&d, len(want.Dates), len(got.Dates), "number of dates")

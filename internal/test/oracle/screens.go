@@ -85,7 +85,9 @@ type screened struct {
 	day   int64          // whose attributes of subjects count
 
 	purpose Purpose
-	step    narrowing // It is set in the screen of a step.
+	// leavesOut is set if the screen finds the universe of a ranking, and not its condition.
+	leavesOut bool
+	step      narrowing // It is set in the screen of a step.
 
 	where *screen.Expression
 	among *screen.Expression

@@ -24,7 +24,8 @@ func (m *Model) answerSnapshot(q *protocol.Snapshot, r *protocol.Result) error {
 		c.topicExists(m, q.Topic)
 		keys = m.subjectsOfTopic(q.Topic, m.moment(q.Timestamp, q.KnownAt, m.today(m.tableNamed(q.Table))))
 	}
-	return m.snapshot(&c, keys, q, r)
+	named := len(q.Subjects) > 0 && !m.mistakes("a ranking of a list leaves out too")
+	return m.snapshot(&c, keys, named, q, r)
 }
 
 // SelectSnapshot answers a snapshot over the subjects of a selection.
@@ -37,19 +38,24 @@ func (m *Model) answerSelectSnapshot(q *protocol.SelectSnapshot, r *protocol.Res
 	r.Reset()
 	var c check
 	keys := c.selection(m, &q.Selection, m.moment(q.Timestamp, q.KnownAt, m.today(m.tableNamed(q.Table))))
-	snapshot := protocol.Snapshot{View: q.View, Ranking: q.Ranking, Timestamp: q.Timestamp, Range: q.Range, Where: q.Where}
-	return m.snapshot(&c, keys, &snapshot, r)
+	snapshot := protocol.Snapshot{View: q.View, Ranking: q.Ranking, Timestamp: q.Timestamp, Range: q.Range, Where: q.Where, Fresh: q.Fresh}
+	return m.snapshot(&c, keys, q.Subject != "", &snapshot, r)
 }
 
-// snapshot answers q over the subjects of keys, whatever q says about subjects.
-func (m *Model) snapshot(c *check, keys []string, q *protocol.Snapshot, r *protocol.Result) error {
+// snapshot answers q over the subjects of keys, whatever q says about subjects. named is true if
+// the request names them.
+func (m *Model) snapshot(c *check, keys []string, named bool, q *protocol.Snapshot, r *protocol.Result) error {
 	v := c.view(m, &q.View)
 	by := c.ranking(&v, &q.Ranking)
 	c.instant("timestamp", q.Timestamp)
 	c.span(q.Range)
+	c.badIf(q.Fresh != "" && q.Fresh != "none" && q.Fresh != "current", "fresh %q", q.Fresh)
 	satisfying := c.where(m, q.Where, &v, q.Timestamp, q.Range)
 	if err := c.err(); err != nil {
 		return err
+	}
+	if !named {
+		keys = m.rankedUniverse(keys, &v, q)
 	}
 	keys = satisfying(keys)
 	var rows []row
@@ -72,10 +78,7 @@ func (c *check) where(m *Model, text string, v *view, timestamp protocol.Instant
 	if text == "" || v.table == nil {
 		return func(keys []string) []string { return keys }
 	}
-	at := timestamp
-	if span.To.Given && (!at.Given || span.To.Seconds < at.Seconds) {
-		at = span.To
-	}
+	at := rankingDate(timestamp, span)
 	s := screened{model: m, table: v.table, q: &protocol.Screen{Table: v.table.Name, Where: text, At: at, KnownAt: v.known},
 		purpose: ofCondition, types: v.types, span: span, day: m.moment(timestamp, v.known, m.today(v.table))}
 	s.parse(c)

@@ -286,7 +286,7 @@ type asker struct {
 }
 
 func (a asker) Query(q protocol.Query, r *protocol.Result) error {
-	return a.sdk.Query(a.ctx, q, r, a.how...)
+	return a.sdk.Query(a.ctx, oracletest.RankingForSDK(q), r, a.how...)
 }
 func (a asker) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) error {
 	return a.sdk.Subjects(a.ctx, q, l, a.how...)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -35,7 +36,7 @@ func (w *watcher) run(ctx context.Context, c *client.Client, index uint64) {
 	for ctx.Err() == nil {
 		var previous *protocol.ScreenResult
 		var state protocol.Staleness
-		for e, err := range c.Watch(ctx, w.query.(protocol.Watchable), client.AtLeast(index)) {
+		for e, err := range c.Watch(ctx, oracletest.RankingForSDK(w.query).(protocol.Watchable), client.AtLeast(index)) {
 			if err != nil {
 				// Like a read, a first page may fail while a node does. A running watch must not.
 				if ctx.Err() == nil && (previous != nil || !errors.Is(err, client.ErrUnreachable) && !errors.Is(err, protocol.ErrUnavailable)) {

@@ -106,7 +106,7 @@ func TestGatewaysGetTheDataOfTheEndpoints(t *testing.T) {
 		}
 	}
 	const nobody = `{"subjects":[],"ids":["a"]}`
-	if v2, older := a.json(protocol.OpSnapshot, "v2.7 "+nobody), a.json(protocol.OpSnapshot, nobody); v2 != "[]" || older != "" {
+	if v2, older := a.json(protocol.OpSnapshot, "v2.8 "+nobody), a.json(protocol.OpSnapshot, nobody); v2 != "[]" || older != "" {
 		t.Errorf("an empty list of subjects gets %q under /api/v2, and %q on the legacy route", v2, older)
 	}
 	before := n.Applied()

@@ -29,7 +29,7 @@ import (
 var (
 	listQueries = []string{
 		`{"ids":"a,name","subjects":["s1","s2"]}`, `{"ids":"a","subjects":[]}`, `{"ids":"a","subjects":[],"subject_keys":["s1"]}`,
-		`{"ids":"a","subjects":"s1","limt":1}`, `{"subjects":"s1"}`, `{"ids":"a","subjects":"s1","table":"none"}`, `v2.7 {"ids":"a","subjects":"s1"}`,
+		`{"ids":"a","subjects":"s1","limt":1}`, `{"subjects":"s1"}`, `{"ids":"a","subjects":"s1","table":"none"}`, `v2.8 {"ids":"a","subjects":"s1"}`,
 	}
 	rankings = append([]string{
 		`{"ids":"a","topic":"t","notices":true}`, `{"ids":"a","topic":"t","subjects":[]}`, `{"ids":"a","TOPIC":"t","subjects":[]}`,

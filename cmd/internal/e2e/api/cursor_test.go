@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
+	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -140,7 +141,7 @@ func checkPages(t *testing.T, c *clustertest.Cluster, placement protocol.Placeme
 		for cursor := ""; cursor != "" || first == 0; {
 			front, r := fronts[rapid.IntRange(0, len(fronts)-1).Draw(t, "front")], empty()
 			written := m.write(t) // while the page is computed
-			next, err := front.Page(t.Context(), q, cursor, r, client.AtLeast(m.index))
+			next, err := front.Page(t.Context(), oracletest.RankingForSDK(q), cursor, r, client.AtLeast(m.index))
 			written()
 			check(t, err)
 			if first = cmp.Or(first, *operation.Applied(r)); first != *operation.Applied(r) || next != "" && len(rowsOf(r)) != size {

@@ -32,6 +32,7 @@ const retailScreens = `POST tables [{"name":"private_px","screens":[
 {"name":"private_gone"}]}]`
 
 // retail is a front of two shards with 30 stocks. The close of sNN is NN, and s30 is not listed.
+// A further stock, s31, is delisted.
 type retail struct {
 	web     // of the operator
 	cluster *clustertest.Cluster
@@ -65,7 +66,7 @@ func (w web) discreet(status int, request string, texts ...string) response {
 	w.Helper()
 	r := w.want(status, request, texts...)
 	r.Header.Del("Cache-Control")
-	if all := fmt.Sprint(r.Header, r.text); strings.Contains(all, "private") {
+	if all := fmt.Sprint(r.Header, r.text); strings.Contains(all, "private") || strings.Contains(all, "left_out") {
 		w.Errorf("%s: %s", request, all)
 	}
 	return r
@@ -97,6 +98,8 @@ func startRetail(t *testing.T, prepare func(*clustertest.Cluster)) (retail, *clu
 			r.write(fmt.Sprintf(`POST subjects [{"subject":"s%02d","name":"Stock %[1]d","category":"common","topics":["private_listed"],"tags":{"private_kind":["x"]}}]`, i))
 		}
 	}
+	r.price(31, 31)
+	r.write(`POST subjects [{"subject":"s31","status":"delisted","topics":["private_listed"],"tags":{"private_kind":["x"]}}]`)
 	r.write(retailScreens)
 	prepare(c)
 	for _, n := range r.nodes {
@@ -120,6 +123,7 @@ func testEndUsers(t *testing.T, prepare func(*clustertest.Cluster)) {
 			r.T, r.address = t, front[0]
 			r.checkScreens()
 			r.checkRepeatedScreens()
+			r.checkLeftOut()
 			r.checkDenials()
 			r.checkCursors()
 			r.checkFilters()
@@ -188,6 +192,32 @@ func (r retail) checkRepeatedScreens() {
 	if hits() == before {
 		r.Error("no response came from the reply cache")
 	}
+}
+
+// checkLeftOut checks that the delisted stock is counted for the operator alone, and leaves the
+// rankings of /api/v2 alone.
+func (r retail) checkLeftOut() {
+	const watch = `POST watch {"watches":[{"id":"w","screen":{"saved":"plain"}}]}`
+	ann := r.customer("counts"+r.Name(), time.Hour)
+	for range 2 { // The second response may be cached.
+		r.want(200, `POST screen {"saved":"plain"}`, `"universe":29,"left_out":1,`)
+		ann.discreet(200, `POST screen {"saved":"plain"}`, `"universe":29,"applied_index"`)
+		ann.discreet(200, `POST screen {"saved":"movers","universe":{"subjects":["s31"]}}`, `"universe":0,"applied_index"`)
+	}
+	r.want(200, `POST groups {"table":"private_px","by":"category","columns":["count()"]}`, `"left_out":1,`)
+	r.events(watch)("page", `"universe":29,"left_out":1,`)
+	ann.events(watch)("page", `"universe":29,"columns"`)
+
+	const ranking = `{"table":"private_px","ids":"close","limit":1,`
+	for path, universe := range map[string]string{
+		"snapshot":           `"topic":"private_listed"`,
+		"selection/snapshot": `"selection":{"topic":"private_listed","id":"private_kind"}`,
+	} {
+		r.want(200, "POST "+path+" "+ranking+universe+"}", `"s29"`)
+		r.want(200, "POST "+path+" "+ranking+universe+`,"fresh":"none"}`, `"s31"`)
+		r.want(400, "POST "+path+" "+ranking+universe+`,"fresh":"5d"}`, "set from")
+	}
+	r.events(`POST watch {"watches":[{"id":"w","snapshot":`+ranking+`"topic":"private_listed"}}]}`)("page", `"s29"`)
 }
 
 func (r retail) checkDenials() {

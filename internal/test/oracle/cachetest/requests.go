@@ -175,12 +175,15 @@ func ranking(q *question, byFormula bool) (protocol.Op, protocol.Message) {
 	order := protocol.Ranking{Field: view.IDs[0], Order: q.order, Limit: q.limit}
 	// Notices keep a ranking off the direct path and out of the reply cache, so they are rare.
 	notices := q.notices && q.combines
+	// A ranking has no spans, so a span stands for a request without the field.
+	fresh := map[string]string{"": protocol.FreshCurrent, protocol.FreshNone: protocol.FreshNone}[q.fresh]
 	if q.universe == aSelection {
 		return protocol.OpSelectSnapshot, &protocol.SelectSnapshot{
 			Selection: sectorSelection, View: view, Ranking: order, Timestamp: q.at, Range: q.span, Where: q.where, Notices: notices,
+			Fresh: fresh,
 		}
 	}
-	s := &protocol.Snapshot{View: view, Ranking: order, Timestamp: q.at, Range: q.span, Where: q.where, Notices: notices}
+	s := &protocol.Snapshot{View: view, Ranking: order, Timestamp: q.at, Range: q.span, Where: q.where, Notices: notices, Fresh: fresh}
 	switch q.universe {
 	case aList:
 		s.Subjects = q.list

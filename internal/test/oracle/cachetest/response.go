@@ -138,7 +138,7 @@ func linesOf(message protocol.Message) (lines []string) {
 		}
 		return append(lines, fmt.Sprintf("%+v", m.Notices))
 	case *protocol.ScreenResult:
-		lines = append(lines, fmt.Sprint(m.Total, " matches of ", m.Universe))
+		lines = append(lines, fmt.Sprint(m.Total, " matches of ", m.Universe, ", left out ", m.LeftOut))
 		for row := range m.Rows {
 			line := m.Rows[row].Subject
 			for _, column := range m.Columns {

@@ -25,7 +25,7 @@ func (t *Target) Groups(q *protocol.Groups, l *protocol.GroupList) error {
 	if err != nil {
 		return err
 	}
-	*l = protocol.GroupList{Applied: applied, Total: e.Total, Ungrouped: e.Ungrouped, Universe: e.Universe, Groups: e.Groups}
+	*l = protocol.GroupList{Applied: applied, Total: e.Total, Ungrouped: e.Ungrouped, Universe: e.Universe, Groups: e.Groups, LeftOut: e.LeftOut}
 	for _, column := range want.Columns {
 		l.Columns = append(l.Columns, protocol.ScreenValues{Name: column.Name, Type: column.Type})
 	}
@@ -53,6 +53,7 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 	var data []struct {
 		At                             string
 		Total, Kept, Universe, Unknown int
+		LeftOut                        int    `json:"left_out"`
 		AppliedIndex                   uint64 `json:"applied_index"`
 		Data                           []screenRowJSON
 		Renamed                        renamedJSON
@@ -84,7 +85,7 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 			return fmt.Errorf("back-test: date %d of %d is %s, want %s", i, len(want), date.At, day)
 		}
 		*r = protocol.ScreenResult{Applied: date.AppliedIndex, Total: date.Total, Kept: date.Kept, Universe: date.Universe, Unknown: date.Unknown,
-			Renamed: date.Renamed.list()}
+			LeftOut: date.LeftOut, Renamed: date.Renamed.list()}
 		if err := addRows(r, date.Data, want[i].Columns); err != nil {
 			return err
 		}

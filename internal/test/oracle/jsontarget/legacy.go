@@ -2,15 +2,15 @@ package jsontarget
 
 import "github.com/kamaitachi/kamaitachi/protocol"
 
-// reinterpreted reports whether a query is a bad request that the routes of the legacy server
-// cannot express, because they read its body as another, valid query (rule 46).
+// reinterpreted reports whether a query is one that the routes of the legacy server cannot express.
+// They have no field fresh, and read the body of some bad requests as a valid query (rule 46).
 func reinterpreted(query protocol.Query) bool {
 	switch q := query.(type) {
 	case *protocol.Snapshot:
-		return q.Topic != "" && len(q.Subjects) > 0 || oddPage(q.Offset, q.Limit) || reversed(q.Range) || tooLate(q.Timestamp) ||
+		return q.Fresh != "" || q.Topic != "" && len(q.Subjects) > 0 || oddPage(q.Offset, q.Limit) || reversed(q.Range) || tooLate(q.Timestamp) ||
 			q.Limit == 0 && len(q.Subjects) > protocol.DefaultLimit
 	case *protocol.SelectSnapshot:
-		return oddPage(q.Offset, q.Limit) || tooLate(q.Timestamp)
+		return q.Fresh != "" || oddPage(q.Offset, q.Limit) || tooLate(q.Timestamp)
 	case *protocol.Period:
 		return reversed(q.Range) || outsideCalendar(q.Range)
 	case *protocol.SelectPeriod:

@@ -30,7 +30,8 @@ func (t *Target) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	if data == nil || e.AppliedIndex != applied {
 		return fmt.Errorf("screen: data %s, applied_index %d, in the header %d", e.Data, e.AppliedIndex, applied)
 	}
-	*r = protocol.ScreenResult{Applied: applied, Total: e.Total, Kept: e.Kept, Universe: e.Universe, Unknown: e.Unknown, Renamed: e.Renamed.list()}
+	*r = protocol.ScreenResult{Applied: applied, Total: e.Total, Kept: e.Kept, Universe: e.Universe, Unknown: e.Unknown, LeftOut: e.LeftOut,
+		Renamed: e.Renamed.list()}
 	return addRows(r, data, want.Columns)
 }
 

@@ -51,6 +51,7 @@ type envelopeJSON struct {
 	Error      *struct{ Detail string } // It follows the dates of a screen that has failed.
 
 	Total, Kept, Universe, Unknown int    // of a screen
+	LeftOut                        int    `json:"left_out"`
 	Groups, Ungrouped              int    // of groups
 	AppliedIndex                   uint64 `json:"applied_index"`
 

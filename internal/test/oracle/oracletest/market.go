@@ -75,6 +75,9 @@ func (m *market) setup(idle int) []*protocol.Write {
 	for i, key := range m.keys {
 		u := protocol.SubjectUpdate{Subject: protocol.NewSubject(key), Set: protocol.FieldTags | protocol.FieldName | protocol.FieldFiscalYearEnd}
 		u.Name, u.Tags = "Company "+key, m.tags(i)
+		if i != 1 {
+			u.Set, u.Topics = u.Set|protocol.FieldTopics, []string{marketTopic}
+		}
 		yearEnd := among(m, 12, 12, 12, 3, 6, 9, 1, 8)
 		if m.oneIn(3) {
 			u.FiscalYearEnd = uint8(yearEnd)

@@ -105,6 +105,33 @@ func (m *market) futureReport(key string) protocol.Report {
 		DeclareDate: among(m, protocol.Instant{}, protocol.At(m.last-9*oneDay))}
 }
 
+// marketTopic has all subjects of a market but one.
+const marketTopic = "market"
+
+// ranking returns a ranking at the dates of a screen, which mostly leaves out overdue and delisted
+// subjects.
+func (m *market) ranking(q *protocol.Screen) Query {
+	view := protocol.View{Table: "px", IDs: []string{"close"}, KnownAt: q.KnownAt, ReportTypes: q.ReportTypes}
+	if m.oneIn(3) {
+		view.Table, view.IDs = "balance", []string{"assets"}
+	}
+	r := &protocol.Snapshot{View: view, Topic: marketTopic, Timestamp: q.At, Fresh: protocol.FreshCurrent}
+	switch m.rnd.IntN(8) {
+	case 0:
+		r.Topic, r.Subjects = "", m.keys
+	case 1:
+		r.Range.From = protocol.At(m.last - among[int64](m, 5, 40, 400)*oneDay)
+	case 2:
+		r.Timestamp, r.Range.To = protocol.Instant{}, q.At
+	case 3:
+		r.Where = "rank(" + view.IDs[0] + ") <= 2"
+	case 4:
+		selection := protocol.Selection{Topic: marketTopic, Kind: "industry", Subject: among(m, "", "", m.keys[0])}
+		return &protocol.SelectSnapshot{Selection: selection, View: view, Timestamp: q.At, Fresh: r.Fresh}
+	}
+	return r
+}
+
 // changeOfAge returns a write after which subjects may leave the universe or return to it, without
 // a change of their own reports.
 func (m *market) changeOfAge() *protocol.Write {

@@ -46,12 +46,12 @@ func runAnalytics(t *rapid.T, target Target) *session {
 		if !m.oneIn(4) {
 			kept.At, kept.KnownAt = protocol.Instant{}, protocol.Instant{}
 		}
-		s.asked = append(s.asked, kept, withOtherConstants(kept))
+		s.asked = append(s.asked, m.ranking(kept), kept, withOtherConstants(kept))
 		for write := range 3 {
 			if write > 0 {
 				s.write(m.change())
 			}
-			for _, q := range s.asked[max(len(s.asked)-4, 0):] {
+			for _, q := range s.asked[max(len(s.asked)-5, 0):] {
 				s.ask(q)
 			}
 		}
@@ -243,6 +243,8 @@ func (m *market) query() Query {
 		return &protocol.Snapshot{View: view, Subjects: m.keys, Timestamp: q.At, Where: m.expression("{C}", "px")}
 	case 5:
 		q.Only = m.keys[len(m.keys)/2:]
+	case 6:
+		return m.ranking(q)
 	}
 	return q
 }

@@ -15,7 +15,7 @@ func (w *World) RandomQuery(t *rapid.T) Query {
 	switch rapid.IntRange(0, 11).Draw(t, "operation") {
 	case 0, 1, 2:
 		q := &protocol.Snapshot{View: w.view(t), Timestamp: moment(t, "timestamp"), Range: span(t)}
-		q.Ranking = ranking(t, q.Table)
+		q.Ranking, q.Fresh = ranking(t, q.Table), freshOfRanking(t)
 		w.subjectsOrTopic(t, q)
 		return q
 	case 3:
@@ -24,7 +24,7 @@ func (w *World) RandomQuery(t *rapid.T) Query {
 		return w.recent(t)
 	case 6:
 		q := &protocol.SelectSnapshot{Selection: w.selection(t), View: w.view(t), Timestamp: moment(t, "timestamp"), Range: span(t)}
-		q.Ranking = ranking(t, q.Table)
+		q.Ranking, q.Fresh = ranking(t, q.Table), freshOfRanking(t)
 		return q
 	case 7:
 		q := &protocol.SelectPeriod{Selection: w.selection(t), View: w.view(t), Range: span(t)}
@@ -169,6 +169,11 @@ func (w *World) asked(t *rapid.T) []string {
 		}
 	}
 	return keys
+}
+
+// freshOfRanking draws whether a ranking leaves out overdue and delisted subjects.
+func freshOfRanking(t *rapid.T) string {
+	return pick(t, "fresh", []string{"", "", protocol.FreshNone, protocol.FreshCurrent, protocol.FreshCurrent})
 }
 
 // subjectsOrTopic draws whom a snapshot is about; seldom both or neither.

@@ -1,6 +1,7 @@
 package oracletest
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -233,4 +234,20 @@ func usedResult() *protocol.Result {
 func skips(target any, w *protocol.Write) bool {
 	selective, ok := target.(Selective)
 	return ok && selective.Skips(w)
+}
+
+// RankingForSDK returns a request that means to the SDK what the given request means to a node.
+// In the SDK, a ranking without the field Fresh leaves out overdue and delisted subjects.
+func RankingForSDK[M protocol.Message](request M) M {
+	switch q := any(request).(type) {
+	case *protocol.Snapshot:
+		own := *q
+		own.Fresh = cmp.Or(q.Fresh, protocol.FreshNone)
+		return any(&own).(M)
+	case *protocol.SelectSnapshot:
+		own := *q
+		own.Fresh = cmp.Or(q.Fresh, protocol.FreshNone)
+		return any(&own).(M)
+	}
+	return request
 }

@@ -21,11 +21,11 @@ func (w *World) RandomWatch(t *rapid.T) protocol.Message {
 	view.KnownAt = protocol.Instant{}
 	switch rapid.IntRange(0, 3).Draw(t, "watched") {
 	case 0:
-		q := &protocol.Snapshot{View: view, Ranking: ranking(t, view.Table)}
+		q := &protocol.Snapshot{View: view, Ranking: ranking(t, view.Table), Fresh: freshOfRanking(t)}
 		w.subjectsOrTopic(t, q)
 		return q
 	case 1:
-		return &protocol.SelectSnapshot{Selection: w.selection(t), View: view, Ranking: ranking(t, view.Table)}
+		return &protocol.SelectSnapshot{Selection: w.selection(t), View: view, Ranking: ranking(t, view.Table), Fresh: freshOfRanking(t)}
 	}
 	q := w.screen(t)
 	q.At, q.KnownAt = protocol.Instant{}, protocol.Instant{}

@@ -83,7 +83,7 @@ func (v *viewWalk) index(o *sortedIndex, f columnKeys) {
 	}
 	want := 0
 	for _, n := range v.after.TopicMembers(o.key.Topic) {
-		if _, ok := f.key(n); ok && o.key.Has(v.after.Subject(n)) {
+		if _, ok := f.key(n); ok && o.key.Has(v.after.Subject(n)) && !o.key.Without.Has(n) {
 			want++
 		}
 	}

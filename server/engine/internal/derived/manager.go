@@ -205,7 +205,7 @@ func (m *Manager) Index(at TableRef, in *AsOfView, of *model.Selection, column i
 
 // awaitIndex builds a sorted index, or waits for the query that builds it.
 func (m *Manager) awaitIndex(at TableRef, in *AsOfView, key indexKey, sc *Session) (*sortedIndex, error) {
-	name := fmt.Sprintf("%d %q %q %q %t %d %d", at.Root.Epoch(), key.Topic, key.Kind, key.Keyword, key.Exact, key.slot, key.column)
+	name := fmt.Sprintf("%d %#v", at.Root.Epoch(), key)
 	if in != nil {
 		name += fmt.Sprintf(" %+v", in.key)
 	}

@@ -64,6 +64,9 @@ func (s *sortedIndex) moves(from, to TableRef, changed []uint32) []move {
 	var moves []move
 	before, after := s.key.columnKeys(from.Table), s.key.columnKeys(to.Table)
 	for _, n := range changed {
+		if s.key.Without.Has(n) {
+			continue
+		}
 		m := move{number: n}
 		is, was := to.Root.LookupSubject(n), from.Root.LookupSubject(n)
 		if m.is = is != nil && s.key.Has(is); m.is {

@@ -17,16 +17,21 @@ import (
 type SubjectSet struct {
 	Topic, Kind, Keyword string
 	Exact                bool // the tag's text is the keyword
+	// Without holds members that do not count. The method Has does not know them.
+	Without LeftOut
 }
 
 // SetOf returns the set of a selection, whatever subject that names.
 func SetOf(s *protocol.Selection) SubjectSet {
-	return SubjectSet{s.Topic, s.Kind, s.Keyword, s.Match == protocol.MatchExact && s.Keyword != ""}
+	return SubjectSet{Topic: s.Topic, Kind: s.Kind, Keyword: s.Keyword, Exact: s.Match == protocol.MatchExact && s.Keyword != ""}
 }
 
 func (ss *SubjectSet) Has(s *protocol.Subject) bool {
 	return slices.Contains(s.Topics, ss.Topic) && (ss.Kind == "" || ss.tagged(s.Tags)) && !hidden.Is(s)
 }
+
+// IsWholeTopic reports whether the set has every member of its topic.
+func (ss *SubjectSet) IsWholeTopic() bool { return ss.Kind == "" && ss.Without.IsEmpty() }
 
 // tagged reports whether one of tags is of the kind and contains the keyword, or is it.
 func (ss *SubjectSet) tagged(tags []protocol.Tag) bool {
@@ -42,12 +47,12 @@ func (ss *SubjectSet) tagged(tags []protocol.Tag) bool {
 // Matching returns those of the topic's members that are in the set, in memory of sc if that takes
 // any.
 func (r *Root) Matching(ss *SubjectSet, topic Members, sc *Resolver) Members {
-	if ss.Kind == "" {
+	if ss.IsWholeTopic() {
 		return topic
 	}
 	sc.numbers = sc.numbers[:0]
 	for _, n := range topic {
-		if ss.tagged(r.Subject(n).Tags) {
+		if !ss.Without.Has(n) && (ss.Kind == "" || ss.tagged(r.Subject(n).Tags)) {
 			sc.numbers = append(sc.numbers, n)
 		}
 	}

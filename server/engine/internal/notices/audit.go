@@ -27,8 +27,6 @@ type Query struct {
 	Late   []protocol.TableDelay // the late tables; none for a query at a past date
 
 	Ranking bool // it is a snapshot or a selection
-	Counted bool // it is a ranking in which every match affects the result, not only the returned ones
-	Bounded bool // it is a ranking whose range of dates has a start
 	Grouped bool // it returns groups
 	Panel   bool // it is one date of a panel
 

@@ -40,12 +40,11 @@ type tableFindings struct {
 	assumed        int    // whose fiscal year is assumed to end in December
 	assumedExample string // the smallest key
 
-	newestDay, oldestReturned int64 // days of reports: of the whole table, and on the page
-	returnedRivals            bool  // a report on the page was chosen over one of an unrelated type
+	returnedRivals bool // a report on the page was chosen over one of an unrelated type
 
 	// Of the second round.
-	stale, rivals int
-	rivalExample  string // the smallest key, the chosen type and the other, separated by zero bytes
+	rivals       int
+	rivalExample string // the smallest key, the chosen type and the other, separated by zero bytes
 }
 
 // spanCounts counts the current reports of a flow.
@@ -81,15 +80,13 @@ func (t *tableFindings) first(m *partial.Fold) {
 	m.Counts(&t.types)
 	m.Counts(&t.alternatingTypes)
 	m.Least(&t.assumedExample)
-	m.Max(&t.newestDay)
-	m.Min(&t.oldestReturned)
 	m.Any(&t.returnedRivals)
 }
 
 // second is the partial.Value of the second round.
 func (f *findings) second(m *partial.Fold) {
 	fields := func(t *tableFindings) {
-		m.Sum(&t.stale, &t.rivals)
+		m.Sum(&t.rivals)
 		m.Least(&t.rivalExample)
 	}
 	for i := range f.tables {

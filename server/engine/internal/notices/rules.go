@@ -33,7 +33,6 @@ var (
 		{count: countSpans, describe: mixedSpans},
 		{count: countTypes, followUp: countRivals, describe: mixedTypes},
 		{count: countDeclaredLater, describe: lookAhead},
-		{count: findAges, followUp: countStale, describe: stale},
 		{describeQuery: nothingFresh},
 		{followUp: countKeys, describeQuery: unknownKeys},
 		{describeQuery: unknownListed},

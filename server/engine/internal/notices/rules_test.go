@@ -79,7 +79,7 @@ func TestRulesApplyInTheirOrder(t *testing.T) {
 		want     string
 	}{
 		{notices.Query{}, []uint32{0}, ""},
-		{notices.Query{Ranking: true}, []uint32{0, 1, 2, 3, 4, 5}, "mixed_spans 1, mixed_types 1, look_ahead 2, stale 1"},
+		{notices.Query{Ranking: true}, []uint32{0, 1, 2, 3, 4, 5}, "mixed_spans 1, mixed_types 1, look_ahead 2"},
 		{notices.Query{}, []uint32{0, 1, 2, 4}, ""},
 		{notices.Query{BeforeFresh: []uint32{3, 4}}, nil, "stale 2"},
 	} {

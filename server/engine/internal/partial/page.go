@@ -15,8 +15,8 @@ import (
 type Page struct {
 	Cut      rank.Page // of all rows that PerGroup leaves
 	PerGroup rank.Page // of the rows of each group; zero = there are no groups
-	// Universe and Total are counts of the caller's, which Merge sums.
-	Universe, Total int
+	// Universe, Total and LeftOut are counts of the caller's, which Merge sums.
+	Universe, Total, LeftOut int
 
 	// The results of Merge.
 	Rows    []Row
@@ -76,9 +76,10 @@ func (p *Page) Len() int { return p.added }
 
 // Encode returns this shard's part.
 func (p *Page) Encode() []byte {
-	w := make(Writer, 0, 3*binary.MaxVarintLen64+len(p.encoded))
+	w := make(Writer, 0, 4*binary.MaxVarintLen64+len(p.encoded))
 	w.Int(p.Universe)
 	w.Int(p.Total)
+	w.Int(p.LeftOut)
 	w.Int(p.added)
 	return append(w, p.encoded...)
 }
@@ -118,11 +119,14 @@ func first(cursors []cursor) (best *cursor) {
 // Merge finds the page among the parts of all shards. Without groups it reads no further than that.
 func (p *Page) Merge(parts [][]byte) error {
 	cursors, all := make([]cursor, len(parts)), 0
-	p.Universe, p.Total = 0, 0
+	p.Universe, p.Total, p.LeftOut = 0, 0, 0
 	for i := range cursors {
 		c := &cursors[i]
 		c.in, c.Part, c.Index = Reader{rest: parts[i]}, i, -1
-		p.Universe, p.Total, c.rows = p.Universe+c.in.Int(), p.Total+c.in.Int(), c.in.Len()
+		p.Universe += c.in.Int()
+		p.Total += c.in.Int()
+		p.LeftOut += c.in.Int()
+		c.rows = c.in.Len()
 		if err := c.next(); err != nil {
 			return err
 		}

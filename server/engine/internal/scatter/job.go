@@ -134,22 +134,33 @@ type Query interface {
 	Reads() (model.Reads, error)
 	// Subjects returns the subjects that the resolved query covers, on all shards.
 	Subjects() []uint32
+	// AsScreen returns a screen that has all newest days which the resolved query needs, or nil.
+	// All shards must agree on it.
+	AsScreen() *protocol.Screen
 }
 
-// BeginQuery begins the job of a query, which it leaves resolved on j.Root.
-func (j *Job) BeginQuery(w Workspace, q Query) error {
+// BeginQuery begins the job of a query, which it leaves resolved on j.Root. start must start a
+// session on a root.
+func (j *Job) BeginQuery(w Workspace, q Query, start func(*derived.Root) *screen.Session) error {
 	resolvedOn := j.Root
 	reads, err := resolveReads(q, resolvedOn)
 	if err != nil {
 		return err
 	}
-	notices := protocol.WantsNotices(j.Request.Message.(protocol.Query))
+	asked, single := j.Request.Message.(protocol.Query), q.AsScreen()
 	var censusKey string
-	// A notice of overdue reports also depends on whether the table holds events.
-	if j.Shards == nil && (reads.NeedsCensus() || notices) {
-		censusKey = j.planCensus(&reads, nil)
+	// Which subjects are overdue also depends on whether the table holds events.
+	if j.Shards == nil && (reads.NeedsCensus() || protocol.LeavesOut(asked)) {
+		censusKey = j.planCensus(&reads, single)
 	}
-	if err := j.takeCensus(censusKey, nil, nil); err != nil {
+	if single == nil {
+		err = j.takeCensus(censusKey, nil, nil)
+	} else {
+		s := start(j.Root)
+		err = j.takeCensus(censusKey, s, single)
+		s.End()
+	}
+	if err != nil {
 		return err
 	}
 	if j.Root != resolvedOn {
@@ -161,7 +172,7 @@ func (j *Job) BeginQuery(w Workspace, q Query) error {
 	}
 	subjects := q.Subjects()
 	// Notices look at the whole table, and a ranking may need its newest day.
-	if notices || len(j.Request.census.tables) > 0 {
+	if protocol.WantsNotices(asked) || len(j.Request.census.tables) > 0 {
 		subjects = j.Root.AllSubjects()
 	}
 	if err := j.begin(w, &reads, subjects, q.Subjects); err != nil {

@@ -201,8 +201,6 @@ type Ranking struct {
 	Asked protocol.Query
 	// Timestamp is the date as of which the ranking reads the reports.
 	Timestamp protocol.Instant
-	// Bounded is set if the ranking's range of dates has a start, which excludes old reports.
-	Bounded bool
 	// Shown is a table that has each subject's current report as its newest report. It is nil if
 	// there is no such table, so that the current reports must be searched for in the series.
 	Shown *model.Table
@@ -263,8 +261,6 @@ func (s *Session) auditRanking(r *Ranking) error {
 		Now:     u.Host.Now(),
 		Today:   u.Host.Today(u.reader.Own()),
 		Ranking: true,
-		Counted: r.Where != "",
-		Bounded: r.Bounded,
 		Days:    r.Days,
 		Listed:  r.Listed,
 		Cache:   u,

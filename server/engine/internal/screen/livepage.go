@@ -42,6 +42,8 @@ type LivePage struct {
 	// universe holds the members that have a visible report, and matches holds the members that
 	// satisfy the condition. Their sizes are the result's Universe and Total.
 	universe, matches subjectBits
+	// leftOut holds the overdue and delisted subjects. Its size is the result's LeftOut.
+	leftOut subjectBits
 	// leaders holds subject numbers in sort order, starting with the first match.
 	leaders []uint32
 	// reused has one entry for each row of the latest page: the row's position on the page before,
@@ -91,7 +93,7 @@ func (l *LivePage) Bytes() int {
 	}
 	// readsBytes is an allowance for the slices in l.reads.
 	const readsBytes = 256
-	setBytes := (cap(l.universe) + cap(l.matches)) * int(unsafe.Sizeof(expr.Bits{}))
+	setBytes := (cap(l.universe) + cap(l.matches) + cap(l.leftOut)) * int(unsafe.Sizeof(expr.Bits{}))
 	// An element of either list has 4 bytes.
 	listBytes := 4 * (cap(l.leaders) + cap(l.reused))
 	return int(unsafe.Sizeof(*l)) + readsBytes + setBytes + listBytes

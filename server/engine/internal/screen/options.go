@@ -125,6 +125,9 @@ func (s *Session) restrictToOption(o *optionCondition, m *expr.Machine) error {
 		if o.request.Notices {
 			s.missing[notices.Among].addCondition(&u.block, s.filter.keep(&u.block, results.Members), results)
 		}
+		if o == &s.compiler.narrowing.fresh {
+			u.noteLeftOut(results.Members.AndNot(results.Passed(0)))
+		}
 		// A block that is a piece of a list has a negative chunk.
 		if chunk := u.block.Chunk; chunk >= 0 {
 			o.seenRows = appendChunk(o.seenRows, chunk, results.Members)

@@ -41,8 +41,6 @@ func (p *panelAudit) NewestDay(slot int) int64 {
 // numbers are below subjectLimit.
 func (p *panelAudit) adapt(a *notices.Audit, t *timeline, subjectLimit int) {
 	a.Panel = true
-	// A panel has no limit, so every match affects its result.
-	a.Counted = true
 	a.Cache = p
 	if len(a.Reaches) == 0 {
 		return

@@ -25,7 +25,7 @@ func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey,
 		sendCount = len(s.list)
 	}
 	s.rank(rank.Page{Limit: sendCount}, top, r)
-	page := partial.Page{Cut: s.cut, PerGroup: rank.Page{Limit: top.Limit}, Universe: r.Universe, Total: r.Total}
+	page := partial.Page{Cut: s.cut, PerGroup: rank.Page{Limit: top.Limit}, Universe: r.Universe, Total: r.Total, LeftOut: r.LeftOut}
 	page.Grow(len(s.onPage))
 	for _, index := range s.onPage {
 		for k, key := range s.sortKeys {
@@ -52,6 +52,7 @@ func (s *screenPage) shardCandidates(top *protocol.TopPer, group *expr.GroupKey,
 func (s *screenPage) fillMerged(page *partial.Page, ownColumns []protocol.ScreenValues, parts [][]byte,
 	r *protocol.ScreenResult) error {
 	r.Universe = page.Universe
+	r.LeftOut = page.LeftOut
 	r.Total = page.Total
 	r.Kept = page.Total
 	if page.PerGroup.Limit > 0 {

@@ -3,6 +3,7 @@ package screen
 import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
@@ -147,6 +148,28 @@ func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 		return dst, err
 	}
 	return s.appendPassed(dst, m.picks)
+}
+
+// LeftOut returns those of some distinct subjects that a screen would leave out as overdue or
+// delisted, if it saw the reports of a ranking. A shard returns only its own subjects. LeftOut
+// ignores the text and the list of subjects in c.
+func (p Plan) LeftOut(c *Condition, numbers []uint32) (model.LeftOut, error) {
+	u := &p.Session.universe
+	if c.Dates.Empty {
+		numbers = nil
+	}
+	u.scope = universeScope{drops: exclusions{overdue: true, delisted: true}}
+	u.openRanking(c, numbers)
+	u.members.partitionOwned(numbers, "")
+	if err := p.agreeOnNewestDays(u, new(model.Reads)); err != nil {
+		return model.LeftOut{}, err
+	}
+	for i := range u.Blocks() {
+		if _, err := u.Block(i); err != nil {
+			return model.LeftOut{}, err
+		}
+	}
+	return model.NewLeftOut(u.leftOut), u.reader.Failure()
 }
 
 // RankingNotices returns the notices of a ranking that has just run.

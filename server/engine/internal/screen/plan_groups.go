@@ -129,6 +129,7 @@ func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, grouping *gr
 	if err := s.keepMatches(m, r); err != nil {
 		return nil, err
 	}
+	r.LeftOut = s.countLeftOut()
 	if err := p.computeFunctions(&s.universe, grouping.machine, grouping.constants); err != nil {
 		return nil, err
 	}
@@ -137,7 +138,7 @@ func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, grouping *gr
 		return nil, err
 	}
 	err = p.mergeAcrossShards("groups", func(f *partial.Fold) {
-		f.Sum(&r.Universe, &r.Total, &r.Ungrouped, &groups.total)
+		f.Sum(&r.Universe, &r.Total, &r.Ungrouped, &r.LeftOut, &groups.total)
 		// The shards need only the union of the groups' names, which are the keys of the map, so
 		// the callback for the values does nothing. groups.order numbers the groups afterwards.
 		partial.Map(f, &groups.byName, func(*int32) {})

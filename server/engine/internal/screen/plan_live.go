@@ -169,10 +169,12 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines,
 	s := p.Session
 	work := &s.live
 	live := work.page
-	// The live page keeps the set of members and the set of matches, in order to count them. Remove
-	// the retested subjects from both. The run adds back those that still belong.
+	// The live page keeps the sets of members, matches and subjects left out, in order to count
+	// them. Remove the retested subjects from these sets. The run adds back those that still
+	// belong.
 	live.universe.remove(work.retest)
 	live.matches.remove(work.retest)
+	live.leftOut.remove(work.retest)
 	s.universe.members.partitionList(work.list)
 	if err := p.rankLeaders(program, m, r); err != nil {
 		return false, err
@@ -181,6 +183,7 @@ func (p Plan) updateLeaders(program *screenProgram, m *screenMachines,
 	testedMatches := r.Total
 	r.Universe = live.universe.count()
 	r.Total = live.matches.count()
+	r.LeftOut = live.leftOut.count()
 	if testedMatches < r.Total {
 		// Some matches were not tested. They are unchanged and were no leaders, so they all follow
 		// the last unchanged leader, and the order is exact up to that leader. If that leader is
@@ -209,6 +212,7 @@ func (p Plan) findLeaders(program *screenProgram, m *screenMachines, r *protocol
 	live := s.live.page
 	live.universe = live.universe.cleared(s.universe.Root)
 	live.matches = live.matches.cleared(s.universe.Root)
+	live.leftOut = live.leftOut.cleared(s.universe.Root)
 	live.reads = model.Reads{}
 	live.reads.AddTables(s.universe.reader.Own())
 	live.reads.Add(program.reads())
@@ -238,6 +242,7 @@ func (p Plan) rankLeaders(program *screenProgram, m *screenMachines, r *protocol
 	if err := s.pick(m.picks, nil, r); err != nil {
 		return err
 	}
+	s.live.page.leftOut.addSet(s.universe.leftOut)
 	s.page.rank(rank.Page{Limit: p.leaderCount()}, new(protocol.TopPer), r)
 	return nil
 }

@@ -170,6 +170,7 @@ func (p Plan) findSheetMembers(whole *protocol.Screen, names screenCatalog) (*sh
 			m.matches[chunk] = results.Passed(whereResult)
 		}
 	})
+	m.leftOut = slices.Clone(u.leftOut)
 	widest := m.universe
 	if m.beforeAmong != nil {
 		widest = m.beforeAmong

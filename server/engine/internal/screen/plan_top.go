@@ -53,7 +53,7 @@ func (p Plan) screenTopFirst(q *protocol.Screen, r *protocol.ScreenResult) error
 	}
 	// The counts of the whole screen remain where they reveal nothing about a dropped row.
 	if len(q.Only) == 0 {
-		r.Universe = top.Universe
+		r.Universe, r.LeftOut = top.Universe, top.LeftOut
 		if len(q.Filters) == 0 {
 			r.Total = top.Total
 		}

@@ -162,7 +162,7 @@ func (s *Session) checkScreen(p *screenProgram, dates []int64) error {
 
 // pick runs the program "picks", which the machine m has loaded, on each block. It adds the members
 // that satisfy the condition to the page's candidates, with their sort keys. It counts the members
-// in r.Universe, and the matches in r.Total.
+// in r.Universe, the matches in r.Total, and the overdue and delisted subjects in r.LeftOut.
 func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
 	u := &s.universe
 	if s.matchKeys != nil {
@@ -197,5 +197,6 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 		// blocks, so only the last block is still unchecked.
 		err = u.reader.Failure()
 	}
+	r.LeftOut = s.countLeftOut()
 	return err
 }

@@ -44,6 +44,8 @@ type sheetMembers struct {
 	// decided holds the members for which the condition is true or false.
 	decided subjectBits
 	matches subjectBits
+	// leftOut holds the overdue and delisted subjects. It has no chunks if there are none.
+	leftOut subjectBits
 	// widest lists the first of the sets beforeAmong and universe that is not nil.
 	widest []notices.ChunkRows
 }
@@ -121,7 +123,7 @@ func (s *sheet) bytes() int {
 	if s.refused {
 		return 0
 	}
-	const setsOfMembers = 8
+	const setsOfMembers = 9
 	total := setsOfMembers * len(s.members.universe) * int(unsafe.Sizeof(expr.Bits{}))
 	for _, c := range s.columns {
 		total += c.bytes

@@ -164,6 +164,9 @@ func (s *Session) readChunk(m *sheetMembers, q *sheetQuery, chunk int, listed ex
 	}
 	r.Universe += countBits(&members)
 	r.Total += countBits(&passed)
+	if len(m.leftOut) > 0 {
+		r.LeftOut += countBits(new(m.leftOut[chunk].And(listed)))
+	}
 	u.block.begin(u, chunk, nil)
 	reader.keys.chunk = chunk
 	if passed != (expr.Bits{}) {

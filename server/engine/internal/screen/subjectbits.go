@@ -29,6 +29,13 @@ func (s subjectBits) addAll(numbers []uint32) {
 	}
 }
 
+// addSet adds the subjects of another set of the same root, which may have no chunks.
+func (s subjectBits) addSet(other subjectBits) {
+	for chunk := range other {
+		s[chunk] = s[chunk].Or(other[chunk])
+	}
+}
+
 // addRows adds the subjects in the given rows of a block.
 func (s subjectBits) addRows(b *subjectBlock, rows expr.Bits) {
 	if b.readsChunk() {

@@ -65,6 +65,8 @@ type universe struct {
 	// this table on the cross-section's day or in its period, and the method Block removes the
 	// other members.
 	clock *pit.Table
+	// leftOut holds the subjects that were dropped as overdue or delisted (leftout.go).
+	leftOut subjectBits
 	// marked holds the subjects that a ranking keeps, by chunk or by block (satisfy.go).
 	marked []expr.Bits
 	// freshMembers is the buffer of keepFresh.
@@ -170,6 +172,7 @@ func (u *universe) moveTo(q *protocol.Screen) error {
 	// Forget what applied to the previous date, and give a quick screen its allowance.
 	u.request = q
 	u.members.cacheKey = ""
+	u.leftOut = u.leftOut[:0]
 	u.scope = universeScope{request: q, drops: u.exclusionsOf(q)}
 	u.budget.spare = quickSpare
 	u.members.narrowed = false
@@ -221,6 +224,7 @@ func (u *universe) end() {
 	u.budget.texts = 0
 	u.formulaValues = 0
 	u.request = nil
+	u.leftOut = u.leftOut[:0]
 	u.scope = universeScope{}
 	u.clock = nil
 	u.ends = tableEnds{}
@@ -281,7 +285,9 @@ func (u *universe) Block(i int) (expr.Block, error) {
 	checkedByOption := u.members.narrowed && u.members.chunked && len(u.members.masks) > 0 && u.sweeping()
 	if !u.members.paged && !checkedByOption {
 		block.dropUnreported()
+		reported := block.Members
 		block.dropExcluded()
+		u.noteLeftOut(reported.AndNot(block.Members))
 	}
 	if u.clock != nil {
 		block.keepAligned(u.clock)

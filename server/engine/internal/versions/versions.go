@@ -34,6 +34,7 @@ const Catalog = Dependency(0)
 const (
 	subjectKind = 0x9e3779b97f4a7c15
 	topicKind   = 0xc2b2ae3d27d4eb4f
+	reportsKind = 0x165667b19e3779f9
 )
 
 // Subject returns the dependency on a subject, whether it exists or not.
@@ -41,6 +42,9 @@ func Subject(key string) Dependency { return slotOf(subjectKind, key) }
 
 // Topic returns the dependency on a topic.
 func Topic(name string) Dependency { return slotOf(topicKind, name) }
+
+// Reports returns the dependency on which reports a table has. A tick does not change it.
+func Reports(table string) Dependency { return slotOf(reportsKind, table) }
 
 // slotOf returns the slot of a name's version. The hash is the same in every process, since stored
 // replies refer to slots.

@@ -37,6 +37,11 @@ func (d *draft) changes() changes {
 			t.add(versions.Subject(key))
 		}
 	}
+	for slot := range min(d.base.Slots(), d.next.Slots()) {
+		if !d.base.Table(slot).SameReports(d.next.Table(slot)) {
+			t.add(versions.Reports(d.next.Catalog().Table(slot).Name))
+		}
+	}
 	for _, edit := range d.tables {
 		t.list = slices.Grow(t.list, len(edit.numbers))
 		for _, n := range edit.numbers {
