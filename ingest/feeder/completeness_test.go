@@ -13,7 +13,7 @@ import (
 
 func TestLatestValuesMoveOnWithoutWaiting(t *testing.T) {
 	for name, seed := range methods {
-		runScript(t, name, seed, func(o *pipeline.Options) { o.WaitForRows = true }, func(s *script) {
+		runScript(t, name, seed, nil, func(s *script) {
 			s.load(0)
 			s.resume(true)
 			s.is(protocol.FeedOK)
@@ -32,7 +32,7 @@ func TestLatestValuesMoveOnWithoutWaiting(t *testing.T) {
 		firstID int
 		days    []string
 	}{"other subjects": {4, []string{"1999-12-21", "1999-12-22"}}, "earlier dates": {1, []string{"1999-11-01", "1999-11-20"}}} {
-		runScript(t, name, singleFeed, func(o *pipeline.Options) { o.WaitForRows, o.Watermark = true, "" }, func(s *script) {
+		runScript(t, name, singleFeed, func(o *pipeline.Options) { o.Watermark = "" }, func(s *script) {
 			clear(s.rows[s.feed])
 			for id := range permanentIDs {
 				for _, day := range rows.days {
@@ -50,6 +50,7 @@ func TestAnEmptiedFeedOfSubjectsIsDegraded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &script{stillHistory(t, unmarkedBars), listings}
 		s.feeds[0].HideMissing = false
+		acceptsAnyLoss(&s.feeds[0])
 		load := func(rows int) {
 			clear(s.rows[listings])
 			for id := range rows {

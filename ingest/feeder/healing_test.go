@@ -157,7 +157,7 @@ var methods = map[string]int{"watermark": markedBars, "checksums": unmarkedBars,
 
 func TestAFeedWaitsForRows(t *testing.T) {
 	for name, seed := range methods {
-		runScript(t, name, seed, func(o *pipeline.Options) { o.WaitForRows = true }, func(s *script) {
+		runScript(t, name, seed, nil, func(s *script) {
 			s.load(0)
 			s.is(protocol.FeedFailing, "lacks 8 of the 8", "feed resume "+s.feed+" -yes")
 			s.load(1)
@@ -184,7 +184,7 @@ func TestAFeedWaitsForRows(t *testing.T) {
 
 func TestAnEmptiedTableIsDegraded(t *testing.T) {
 	for name, seed := range methods {
-		runScript(t, name, seed, nil, func(s *script) {
+		runScript(t, name, seed, acceptsAnyLoss, func(s *script) {
 			s.setQuote(21, "5") // it remains, and is no row
 			s.load(0)
 			s.is(protocol.FeedDegraded, "was emptied")

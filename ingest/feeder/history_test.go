@@ -93,7 +93,7 @@ func (p *process) respond(ctx context.Context) error {
 func skipsEmpty(seed int) bool { return seed%12 >= 6 }
 
 // feedsOf returns a single feed for every third seed, and otherwise the feeds of a configuration
-// file. Bars and ratios take turns at having a watermark.
+// file, with the defaults of the product. Bars and ratios take turns at having a watermark.
 func feedsOf(seed int) []pipeline.Options {
 	reports := func(name string, marked bool) pipeline.Options {
 		o := pipeline.Options{Name: name, LikelyTable: name}
@@ -107,6 +107,9 @@ func feedsOf(seed int) []pipeline.Options {
 		return o
 	}
 	feeds := []pipeline.Options{{Name: listings}, reports(bars, seed%2 == 0), reports(ratios, seed%2 == 1)}
+	for i := range feeds {
+		feeds[i].WaitForRows = true
+	}
 	if seed%3 == 2 {
 		return feeds[2:]
 	}
@@ -119,6 +122,9 @@ func feedsOf(seed int) []pipeline.Options {
 	return feeds
 }
 
+// acceptsAnyLoss lets a feed remove any share of its table at once.
+func acceptsAnyLoss(o *pipeline.Options) { o.WaitForRows, o.Yes = false, true }
+
 // stillHistory returns a history without feeders.
 func stillHistory(t *testing.T, seed int) *history {
 	return &history{market: newMarket(rand.New(rand.NewPCG(uint64(seed), 0))), t: t, log: slog.New(slog.NewTextHandler(t.Output(), nil)),
@@ -127,7 +133,8 @@ func stillHistory(t *testing.T, seed int) *history {
 
 func newHistory(t *testing.T, seed int) *history {
 	h := stillHistory(t, seed)
-	for _, o := range h.feeds {
+	for i, o := range h.feeds {
+		acceptsAnyLoss(&h.feeds[i]) // The changes remove most rows for good.
 		h.changed[o.Name] = time.Now()
 	}
 	for host := range h.feeders {
@@ -167,7 +174,7 @@ func (h *history) open(o pipeline.Options, p *process) *pipeline.Feed {
 	must(h.t, err)
 	o.Mapping, err = o.ReadMapping()
 	must(h.t, err)
-	o.Origin, o.From, o.Create, o.Yes = h.db.Connect(p.respond), o.Name, true, !o.WaitForRows
+	o.Origin, o.From, o.Create = h.db.Connect(p.respond), o.Name, true
 	if h.wrapSource != nil {
 		o.Origin = h.wrapSource(o.Origin)
 	}

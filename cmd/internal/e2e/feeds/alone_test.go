@@ -160,7 +160,7 @@ func TestANewFeedShowsItsErrorAndADroppedFeedEndsAlone(t *testing.T) {
 }
 
 func TestAHoldOutlastsItsFeeder(t *testing.T) {
-	const keys = "on-truncate = stop"
+	const keys = noWaitKey + "on-truncate = stop"
 	w := postgres(long(t), twoTables)
 	f := w.both(keys).says("streaming")
 	w.db.Exec("TRUNCATE reports; INSERT INTO reports SELECT unnest('{a,b}'::text[]), '2024-01-01', 5")

@@ -74,7 +74,7 @@ func (w *world) tamper(subject string) {
 
 func checkChangedSubjects(w *world) {
 	w.rows = "SELECT trim(subject), report_date, declare_date, v FROM reports"
-	f := w.start(words(fastPolls + "-from reports -ignore id")...)
+	f := w.start(words(fastPolls + "-from reports -ignore id " + noWaitFlag)...)
 	f.hasRead(8)
 	for _, step := range []struct {
 		sql  string

@@ -35,9 +35,6 @@ INSERT INTO prices SELECT id, '2024-05-02', id FROM companies; INSERT INTO price
 INSERT INTO metrics SELECT id, '2023-12-31', 'x', id FROM companies; INSERT INTO metrics VALUES (1, '2023-12-31', 'y', 7)`
 
 func (w *world) file(text string) string {
-	if !w.waitsForRows && w.program == "" && !strings.Contains(text, "\nwait-for-rows =") {
-		text = strings.ReplaceAll(text, "\nurl =", "\nwait-for-rows = false\nurl =")
-	}
 	path := filepath.Join(w.TempDir(), "feeds.ini")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		w.Fatal(err)
@@ -169,7 +166,7 @@ func TestLongMarketOnShardsBehindAGateway(t *testing.T) {
 
 func TestConfiguredFeedsRunUnattended(t *testing.T) {
 	w := postgres(t, marketSchema)
-	config := w.configure("")
+	config := w.configure(noWaitKey)
 	start := func() *feeder { return w.launch("-config", config, "-heartbeat", "1s", "-name", "market") }
 	first := start().says("streaming")
 	second := start().says("standing by")
@@ -247,7 +244,7 @@ func TestTablesChangeInCommitOrder(t *testing.T) {
 // replaced.
 func TestCopyNoticesATableReplacedAfterItsSnapshot(t *testing.T) {
 	w := postgres(t, marketSchema)
-	config := w.configure("")
+	config := w.configure(noWaitKey)
 	open := w.db.CommitWhenAwaited("INSERT INTO migrations VALUES (1)")
 	f := w.launch("-config", config, "-heartbeat", "1h")
 	open()

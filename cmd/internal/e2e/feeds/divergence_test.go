@@ -100,7 +100,7 @@ func TestLongTransactionsHaveBoundedMemory(t *testing.T) {
 				ALTER TABLE reports REPLICA IDENTITY FULL;
 				INSERT INTO reports SELECT chr(97 + n % 20), date '1950-01-01' + n / 20, n FROM generate_series(1, 160000) n`)
 			w.rows = undeclaredRows
-			f := w.feed().says("streaming")
+			f := w.feed(noWaitFlag).says("streaming")
 			if w.change("DELETE FROM reports WHERE v > 10"); f.copies() != copies {
 				t.Errorf("%d copies, want %d", f.copies(), copies)
 			}

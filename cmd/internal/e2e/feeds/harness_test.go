@@ -53,10 +53,6 @@ type world struct {
 	table   string   // that is compared
 	ids     []string // the indicators that are compared
 	rows    string   // the query of what the table should have: subject, the two dates, the values
-
-	// Most tests replace most rows of a small table for good, so their feeds get wait-for-rows =
-	// false unless this is set.
-	waitsForRows bool
 }
 
 func newWorld(t *testing.T, db *dbtest.Database, o clustertest.Options) *world {
@@ -149,13 +145,24 @@ func (w *world) feed(more ...string) *feeder {
 }
 
 func (w *world) start(args ...string) *feeder {
-	if !w.waitsForRows && w.program == "" {
-		args = append([]string{"-wait-for-rows=false"}, args...)
-	}
 	return w.launch(append([]string{w.url}, args...)...)
 }
 
+// Feeds have the defaults of the product. These turn one off, for tests that remove most rows of
+// a small table for good, or that check the stop which takes the place of the wait.
+const (
+	noWaitFlag = "-wait-for-rows=false"
+	noWaitKey  = "wait-for-rows = false\n"
+)
+
+// launch starts a feeder with frequent heartbeats, so that tests need not wait for them.
 func (w *world) launch(args ...string) *feeder {
+	w.Helper()
+	return w.launchPlain(append([]string{"-heartbeat", "250ms"}, args...)...)
+}
+
+// launchPlain starts a feeder with just these arguments.
+func (w *world) launchPlain(args ...string) *feeder {
 	w.Helper()
 	f := &feeder{w: w, path: filepath.Join(w.TempDir(), "log"), exited: make(chan struct{})}
 	log, err := os.Create(f.path)
@@ -163,7 +170,7 @@ func (w *world) launch(args ...string) *feeder {
 		w.Fatal(err)
 	}
 	defer log.Close()
-	f.cmd = w.command(append([]string{"feed", "-heartbeat", "250ms"}, args...)...)
+	f.cmd = w.command(append([]string{"feed"}, args...)...)
 	f.cmd.Stdout, f.cmd.Stderr = log, log
 	if err := f.cmd.Start(); err != nil {
 		w.Fatal(err)

@@ -19,7 +19,7 @@ func TestARestartWithTheSameOptionsLiftsNoHold(t *testing.T) {
 	for message, c := range map[string]struct{ keys, flags, cause string }{
 		"truncated":      {"on-truncate = stop", "-yes", "TRUNCATE reports"},
 		"max-errors":     {"max-errors = 0", "", "UPDATE reports SET v = 'Infinity'"},
-		"more than half": {"on-truncate = stop", "", "TRUNCATE reports; SELECT pg_drop_replication_slot(slot_name) " + ownSlots},
+		"more than half": {noWaitKey + "on-truncate = stop", "", "TRUNCATE reports; SELECT pg_drop_replication_slot(slot_name) " + ownSlots},
 	} {
 		t.Run(message, func(t *testing.T) {
 			w := postgres(long(t), twoTables)
@@ -63,7 +63,7 @@ func TestALostSlotLiftsNoStop(t *testing.T) {
 	for message, c := range map[string]struct{ keys, cause string }{
 		"truncated":      {"on-truncate = stop", "TRUNCATE reports"},
 		"max-errors":     {"max-errors = 0", "UPDATE reports SET v = 'Infinity'"},
-		"more than half": {"on-truncate = stop", "DELETE FROM reports; " + dropSlot},
+		"more than half": {noWaitKey + "on-truncate = stop", "DELETE FROM reports; " + dropSlot},
 		"[feed fin]":     {"", "ALTER TABLE reports RENAME v TO price"},
 	} {
 		t.Run(message, func(t *testing.T) {

@@ -178,5 +178,5 @@ func TestMariaDBFeedSurvivesKills(t *testing.T) {
 	server := dbtest.StartMariaDB(t)
 	w := newWorld(t, server.MariaDBDatabase(t), clustertest.Options{})
 	w.db.Exec(ledgerTable)
-	survive(w, server, 2, false, words("-poll 50ms -watermark version -overlap 5 -compare 500ms -yes")...)
+	survive(w, server, 2, false, words("-poll 50ms -watermark version -overlap 5 -compare 500ms -yes "+noWaitFlag)...)
 }

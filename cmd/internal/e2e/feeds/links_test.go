@@ -104,7 +104,7 @@ func TestLongLinksOnShardsBehindAGateway(t *testing.T) {
 
 func checkLinks(w *world, keys string) {
 	w.run(0, words("import -members -format csv "+w.file("subject,topic,from\nb,own,2021-01-01\n")))
-	text := keys + `[feed firms] | from = firms | id = id | subject = ticker | tags = sector
+	text := noWaitKey + keys + `[feed firms] | from = firms | id = id | subject = ticker | tags = sector
 [feed themes] | from = themes | subject = firm | references = firms | tags = theme
 [feed lists] | from = lists | subject = firm | references = firms
 [feed member] | from = member | subject = firm | references = firms | members = true | topic = code | member-from = since`

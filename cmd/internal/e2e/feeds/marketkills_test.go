@@ -49,7 +49,7 @@ func surviveInMarket(t *testing.T, server *dbtest.Server, db *dbtest.Database, r
 	if postgres {
 		keys = "compare = 0"
 	}
-	config, seed := w.configure(keys), rand.Uint64()
+	config, seed := w.configure(noWaitKey+keys), rand.Uint64()
 	w.Logf("seed %d", seed)
 	r, step, f := rand.New(rand.NewPCG(seed, 0)), 10, w.launch("-config", config)
 	w.eventually(w.marketDifference)

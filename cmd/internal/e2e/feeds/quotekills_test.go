@@ -103,7 +103,7 @@ func quoteRound(w *world, r *rand.Rand, all []*quotedListing, today int) {
 }
 
 func surviveWithQuotes(w *world, keys string) {
-	config, seed := w.file(w.quoteMarket()+"compare = 1s\n"+keys), rand.Uint64()
+	config, seed := w.file(w.quoteMarket()+noWaitKey+"compare = 1s\n"+keys), rand.Uint64()
 	w.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
 	var all []*quotedListing

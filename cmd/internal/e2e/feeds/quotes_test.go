@@ -84,7 +84,7 @@ func (w *world) commits(sql, reports string) {
 }
 
 func checkQuotes(w *world) {
-	config := w.file(w.quoteMarket())
+	config := w.file(w.quoteMarket() + noWaitKey)
 	w.db.Exec(`INSERT INTO bar VALUES (1, '2024-01-05', 10, 1), (2, '2024-01-09', 20, 1);
 		INSERT INTO quote SELECT id, 15, 1, '2024-01-09 00:00:00', '' FROM listing WHERE id < 3;
 		INSERT INTO quote VALUES (3, NULL, NULL, NULL, ''), (4, 40, 1, '2024-01-08 12:00:00', '')`)

@@ -110,9 +110,9 @@ func TestDroppedSlotCopiesAgain(t *testing.T) {
 	w.feed().says("streaming").stop()
 	w.holds("SELECT NOT active " + ownSlots)
 	w.db.Exec("SELECT pg_drop_replication_slot(slot_name) " + ownSlots + "; DELETE FROM reports WHERE subject <> 'a'")
-	w.feed().ends(1, "the replication slot is gone", "the source lacks 3 of the 4 reports", "-yes")
+	w.feed(noWaitFlag).ends(1, "the replication slot is gone", "the source lacks 3 of the 4 reports", "-yes")
 	w.holds("SELECT NOT EXISTS (SELECT " + ownSlots + ")")
-	w.feed("-yes").says("streaming")
+	w.feed(noWaitFlag, "-yes").says("streaming")
 	w.eventually(w.difference)
 }
 

@@ -36,7 +36,12 @@ func (w *world) survives(run randomRun) {
 	seed := rand.Uint64()
 	w.Logf("seed %d", seed)
 	r, serial := rand.New(rand.NewPCG(seed, 0)), 1000
-	launch := func() *feeder { return w.launch("-config", run.config) }
+	text, err := os.ReadFile(run.config)
+	if err != nil {
+		w.Fatal(err)
+	}
+	config := w.file(strings.ReplaceAll(string(text), "\nurl =", "\n"+noWaitKey+"url =")) // A change may empty a small table.
+	launch := func() *feeder { return w.launch("-config", config) }
 	older := launch()
 	run.prepare()
 	run.check()

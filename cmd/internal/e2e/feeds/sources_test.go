@@ -130,7 +130,6 @@ func TestAWatermarkWaitsForAnOpenTransaction(t *testing.T) {
 
 func TestAReplicatedTableWaitsForItsReload(t *testing.T) {
 	w := postgres(t, twoTables)
-	w.waitsForRows = true
 	w.both("", "-yes").says("streaming")
 	w.shows("fin", protocol.FeedOK)
 	w.db.Exec("TRUNCATE reports")
@@ -167,7 +166,7 @@ func TestAReplicatedTableRegainsItsHistory(t *testing.T) {
 func TestAnEmptiedStreamOfSubjectsIsDegraded(t *testing.T) {
 	const fill = "INSERT INTO firms VALUES ('a', 'Alder'), ('b', 'Birch')"
 	w := postgres(t, "CREATE TABLE firms (subject text PRIMARY KEY, name text); "+fill)
-	w.launch("-config", w.sections("[feed firms] | from = firms")).says("streaming")
+	w.launch("-config", w.sections(noWaitKey+"[feed firms] | from = firms")).says("streaming")
 	for _, empty := range []string{"DELETE FROM firms", "TRUNCATE firms"} {
 		w.db.Exec(empty)
 		w.shows("firms", protocol.FeedDegraded, "was emptied")
@@ -178,7 +177,6 @@ func TestAnEmptiedStreamOfSubjectsIsDegraded(t *testing.T) {
 
 func TestASingleFeedWaitsForItsReload(t *testing.T) {
 	w := postgres(t, reportsTable+"; CREATE TABLE saved AS SELECT * FROM reports")
-	w.waitsForRows = true
 	f := w.feed().says("streaming")
 	w.db.Exec("TRUNCATE reports")
 	w.shows("fin", protocol.FeedFailing, "lacks 4 of the 4")

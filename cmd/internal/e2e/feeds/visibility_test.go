@@ -17,7 +17,7 @@ func TestCommitsThatAreNotVisibleYet(t *testing.T) {
 		ALTER TABLE reports ALTER v SET STORAGE EXTERNAL;
 		INSERT INTO reports VALUES ('a', '2023-12-31', ('7.' || repeat('25', 4000))::numeric)`)
 	w.rows = "SELECT subject, report_date, NULL, v FROM reports"
-	f := w.feed().says("streaming")
+	f := w.feed(noWaitFlag).says("streaming")
 	standbys := func(names string) {
 		w.db.Exec("ALTER SYSTEM SET synchronous_standby_names = '" + names + "'")
 		w.db.Exec("SELECT pg_reload_conf()")
