@@ -64,6 +64,21 @@ func NewConverter(names []string, spare string, o SourceOptions) (*Converter, er
 	return c, cmp.Or(err, a.learn(nil))
 }
 
+// NewSubjectConverter returns a converter of rows that have only the mapping's column of subjects.
+// Its SubjectKey equals that of any converter with the same options.
+func NewSubjectConverter(o SourceOptions) (*Converter, error) {
+	column, _ := o.Mapping.SubjectColumn()
+	if m := o.Mapping; !m.Empty() {
+		o.Mapping = &Mapping{canonical: true, form: m.form, nulls: m.nulls, uses: map[string][]*action{}}
+		for _, act := range m.uses[column] {
+			if act.kind == kindSubject {
+				o.Mapping.uses[column] = []*action{act}
+			}
+		}
+	}
+	return NewConverter([]string{column}, "", o)
+}
+
 // Cover appends the indicators of the converter's table to Columns, unless they are there.
 func (c *Converter) Cover(t *protocol.Table) error {
 	for _, id := range t.IDs() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/quotebook"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
 	"github.com/kamaitachi/kamaitachi/ingest/importer"
 )
@@ -38,6 +39,9 @@ func (g *group) reportFeed(ctx context.Context, f *pipeline.Feed, err error) tim
 		f.Health.Block(nil)
 		f.Log.Warn("waiting for the source's table", "error", err)
 		return max(f.Heartbeat, minBackoff)
+	case fault.SparesQuotes(err) && quotebook.CanStandIn(f): // The process must stay for the quotes.
+		f.Health.Block(nil)
+		f.Log.Error("the bars need an operator, and the quotes continue", "error", err)
 	case fault.IsPermanent(err) && !mayHeal && !fault.AwaitsNodes(err):
 		g.block(f, err)
 	default:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/quotebook"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
@@ -75,6 +76,7 @@ func (g *group) claim(ctx context.Context, s *pipeline.Session) (err error) {
 
 // Rejoin implements follow.Group.
 func (g *group) Rejoin(ctx context.Context, s *pipeline.Session, p *pipeline.Plan) error {
+	quotebook.Relieve(s.Feed)
 	switch {
 	case !s.Claimed():
 		if err := s.Claim(ctx, p); err != nil {
@@ -106,6 +108,7 @@ func (g *group) beat(ctx context.Context, s *pipeline.Session) {
 func (g *group) Keep(ctx context.Context, s *pipeline.Session, attempt func(context.Context) error) {
 	f := s.Feed
 	g.Go(func() error {
+		defer quotebook.Relieve(f)
 		var retry backoff
 		for err := s.Err; ; err = nil {
 			advances, limit := f.Record.Status.Advances(), maxBackoff
@@ -130,6 +133,9 @@ func (g *group) Keep(ctx context.Context, s *pipeline.Session, attempt func(cont
 				if held { // feed resume changes the cursor, which restarts the session
 					return nil
 				}
+			}
+			if err := quotebook.StandIn(ctx, s, err); err != nil {
+				return f.Named(err)
 			}
 			if err := retry.wait(ctx, f.Record.Status.Advances() > advances, limit); err != nil {
 				return err

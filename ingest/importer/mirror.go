@@ -60,6 +60,9 @@ type MirrorOptions struct {
 	Provisional string
 	// Newest is the date of the newest provisional report, from which retention may count.
 	Newest protocol.Instant
+	// LimitsLead says that the source rejects the rows that are too far in the future for the
+	// table's retention, so that no other date in the future fails the mirror.
+	LimitsLead bool
 	// TempDir is the directory for temporary files; "" = that of the system.
 	TempDir string
 	// SortBytes bounds the memory of rows that are being grouped by subject; default 32 MiB.
@@ -286,7 +289,8 @@ func (m *mirror) findCutoff() error {
 		return nil
 	}
 	days = days[kept-1:]
-	if at := keep.Leap(days, m.table.Cadence, time.Now().Unix()); at >= 0 {
+	now := time.Now().Unix()
+	if at := keep.Leap(days, m.table.Cadence, now); at >= 0 && (days[at] <= now || !m.mo.LimitsLead) {
 		return fmt.Errorf("report_date %s is far ahead of the date before it, %s, and table %s (keep %s) would drop all reports before %s; "+
 			"if the date is right, set keep to none", times.Format(days[at]), times.Format(days[at-1]), m.table.Name, m.table.Keep,
 			times.Format(m.cutoff))

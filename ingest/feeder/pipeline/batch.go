@@ -96,7 +96,7 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 		if *rec = (dataset.Record{}); p.identify(key, rec) != nil {
 			return
 		}
-	} else if err := p.Convert(key, rec); err != nil || rec.NoReport && !rec.Empty && p.HasReports() {
+	} else if err := p.convertAnyDate(key, rec); err != nil || rec.NoReport && !rec.Empty && p.HasReports() {
 		if bad, ok := errors.AsType[*dataset.RowError](err); !ok || !bad.Skip {
 			b.doubt(key, version)
 		}

@@ -62,6 +62,7 @@ func (c *completeness) review(ctx context.Context, s *Session) error {
 	if at < 0 { // the first row creates it
 		return nil
 	}
+	f.Mapper.noteRetention(catalog.Tables[at])
 	next := s.Cursor
 	if next.Keep = catalog.Tables[at].Keep; keepsMore(next.Keep, s.Cursor.Keep) {
 		return s.RequireCopy(ctx, fmt.Errorf("%w: the retention of the table has become longer", fault.ErrRestart))

@@ -29,7 +29,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		},
 		Stored: f.Record.Reports, OnBatch: f.OnBatch, Mapping: f.Mapping}
 	m := importer.MirrorOptions{Yes: yes, MovesOn: f.WaitForRows, Subjects: f.Record.Subjects, Parts: r.IsLong(),
-		Withhold: r.withholder(), Blank: r.blank}
+		Withhold: r.withholder(), Blank: r.blank, LimitsLead: true}
 	if approve != nil {
 		m.Approve = func(sum *importer.MirrorSummary) error {
 			r.addEnded(sum)

@@ -13,8 +13,17 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Convert is Converter.Convert, and also reads a reference that is binary.
+// Convert is Converter.Convert, and also reads a reference that is binary. It rejects a date that
+// the table's retention does not allow yet.
 func (p *Plan) Convert(row *dataset.Row, rec *dataset.Record) error {
+	if err := p.convertAnyDate(row, rec); err != nil {
+		return err
+	}
+	return p.checkLead(row, rec)
+}
+
+// convertAnyDate is Convert for a row that may have been stored before the table had a retention.
+func (p *Plan) convertAnyDate(row *dataset.Row, rec *dataset.Record) error {
 	defer p.spellReference(row)()
 	return p.Converter.Convert(row, rec)
 }

@@ -35,6 +35,7 @@ type Mapper struct {
 	keyTag    string                    // see Plan
 	aliases   map[string]string         // the name under which a column is read, by its name in the source
 	footprint atomic.Pointer[footprint] // of the last plan
+	lead      atomic.Pointer[leadLimit] // It is nil while the table has no retention.
 
 	markerDenial atomic.Pointer[error] // It is nil until withoutMarker has found a denial.
 }
@@ -82,9 +83,31 @@ func (m *Mapper) NewPlan(ctx context.Context, columns []sqldb.Column) (*Plan, er
 		}
 		m.guardRatios(p, importer.RatiosIn(&p.table, catalog.Tables))
 	}
+	m.noteRetention(&table)
 	p.ordered = !p.IsLong() && ordersBeyond(m.query, p.Names(p.Key))
 	m.footprint.Store(new(m.footprintOf(p)))
 	return p, nil
+}
+
+// SubjectPlan returns a plan that has only the column of subjects. It needs no query of the source,
+// so it spells the subjects of a stage's rows even while the feed's own rows cannot be read.
+func (m *Mapper) SubjectPlan(ctx context.Context) (*Plan, error) {
+	table, err := m.o.Table(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c, err := dataset.NewSubjectConverter(dataset.SourceOptions{Name: m.o.Database.String(), Table: table, Mapping: m.o.Mapping})
+	if err != nil {
+		return nil, err
+	}
+	name, _ := m.o.Mapping.SubjectColumn()
+	field := sqldb.Column{Name: name}
+	for column, readAs := range m.aliases {
+		if readAs == name {
+			field.Name = column
+		}
+	}
+	return &Plan{Converter: c, table: table, Fields: []sqldb.Column{field}, subject: []int{0}, refersByText: m.o.References != ""}, nil
 }
 
 // withoutTable returns the error of a plan for a table that does not exist and may not be created.
@@ -199,7 +222,7 @@ func (m *Mapper) planWithout(table protocol.Table, columns []sqldb.Column, ignor
 		return nil, fault.Stop(err)
 	}
 	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity(), names: names, filled: slices.Clone(c.Columns())}
-	p.subject = c.SubjectFields()
+	p.subject, p.lead = c.SubjectFields(), &m.lead
 	if m.o.StopOn != "" {
 		if err := p.markBy(stop); err != nil {
 			return nil, err
@@ -309,8 +332,8 @@ func (m *Mapper) withAliasHint(err error) error {
 	if m.record.Known().Definition != m.digest {
 		return err
 	}
-	return fmt.Errorf("%w; if a column was renamed, map its new name with %s; if it was dropped, list it only under ignore", err,
-		m.aliasOption("OLD"))
+	return fmt.Errorf("%w; if a column was renamed, map its new name with %s; if it was dropped, list it only under ignore",
+		fault.OfColumn(err), m.aliasOption("OLD"))
 }
 
 // parseAliases reads record.Definition.Alias.

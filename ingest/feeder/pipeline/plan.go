@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/formats/sqldb"
@@ -28,6 +29,8 @@ type Plan struct {
 	subject      []int // the fields that have the subject
 	ordered      bool  // of the rows that share an identity, the last one wins: see ordersBeyond
 	refersByText bool  // the only such field has IDs that are text or bytes
+
+	lead *atomic.Pointer[leadLimit] // The plans of a feed share it.
 
 	lost []int // The last row has bad cells in these places of Columns.
 

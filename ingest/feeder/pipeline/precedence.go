@@ -127,6 +127,11 @@ func (f *Feed) HasPolledLeaders() bool {
 	return slices.ContainsFunc(f.leaders, func(l *leader) bool { return l.feed.Poll > 0 })
 }
 
+// HasReplicatedLeaders reports whether a leader follows a stream.
+func (f *Feed) HasReplicatedLeaders() bool {
+	return slices.ContainsFunc(f.leaders, func(l *leader) bool { return l.feed.Poll == 0 })
+}
+
 // CheckLeaders returns an ErrLeader if a leader is known to fail or to be behind. It does not wait.
 func (f *Feed) CheckLeaders() error {
 	for _, l := range f.leaders {
@@ -147,6 +152,22 @@ func (f *Feed) AwaitLeaders(ctx context.Context, digest RowDigester) error {
 	for _, l := range f.leaders {
 		if err := l.await(ctx, digest); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// AwaitReplicatedLeaders is what AwaitLeaders lacks for rows that were read beside the stream. It
+// returns once the feed's replicated leaders have all changes up to a time.
+func (f *Feed) AwaitReplicatedLeaders(ctx context.Context, asOf time.Time) error {
+	for _, l := range f.leaders {
+		for l.feed.Poll == 0 && !l.feed.Record.Status.IsConfirmed(asOf) {
+			if time.Since(asOf) > LeaderPatience {
+				return l.errorOf("is behind")
+			}
+			if err := pause.For(ctx, 10*time.Millisecond); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -71,9 +71,9 @@ func (l *losses) check(ctx context.Context, p *Plan) error {
 		return nil
 	}
 	list, policy := strings.Join(vanished, ","), l.record.Policy
-	return fault.Stopf("the source no longer has the column %s, so the table is kept as it was; "+
+	return fault.OfColumn(fault.Stopf("the source no longer has the column %s, so the table is kept as it was; "+
 		"map a new name with %s, or accept the loss with %s; then %s", strings.Join(vanished, ", "), l.mapper.aliasOption(vanished[0]),
-		policy.Option("ignore", strings.Trim(l.o.Words["ignore"]+","+list, ",")), policy.Restart)
+		policy.Option("ignore", strings.Trim(l.o.Words["ignore"]+","+list, ",")), policy.Restart))
 }
 
 // findVanished returns the vanished columns that the cursor does not list.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
-	"github.com/kamaitachi/kamaitachi/ingest/feeder/quotes"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/source/replicalag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -19,6 +19,7 @@ import (
 type Book struct {
 	*Plan
 	session *pipeline.Session
+	replica *replicalag.Meter        // Only Prove uses it.
 	faults  atomic.Pointer[[]string] // of the last review; nil = there was none
 
 	mutex    sync.Mutex // follows the directory's lock
@@ -29,14 +30,40 @@ type Book struct {
 	reported time.Time // when faults was set
 }
 
-// Open starts an attempt of a session with a new book.
+// errClosed is the error of a book that another book has replaced.
+var errClosed = fmt.Errorf("%w: the quotes are kept by another attempt", fault.ErrRestart)
+
+// Open starts an attempt of a session with a new book, and closes the previous book.
 func Open(s *pipeline.Session, p *Plan) *Book {
-	now := time.Now()
-	b := &Book{Plan: p, session: s, ledger: newQuoteLedger(p), compared: now, checked: now, reported: now}
+	b := newBook(s, p)
 	b.ledger.current = p.feed.Poll == 0 // a stream has each quote in the order of commits
-	b.ledger.resumed = s.Cursor.Compared != 0
+	if previous, ok := s.Merger.(*Book); ok {
+		b.ledger.order = previous.close()
+	}
 	s.Merger = b
 	return b
+}
+
+func newBook(s *pipeline.Session, p *Plan) *Book {
+	now := time.Now()
+	b := &Book{Plan: p, session: s, replica: replicalag.NewObserver(p.feed), ledger: newQuoteLedger(p), compared: now, checked: now, reported: now}
+	b.ledger.resumed = p.feed.Record.Known().Compared != 0
+	return b
+}
+
+// close waits for a running write, and prevents all later writes.
+func (b *Book) close() order {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	b.err = errClosed
+	return b.ledger.order
+}
+
+// isUsable reports whether the book still knows what the table has.
+func (b *Book) isUsable() bool {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	return b.err == nil
 }
 
 // Columns implements pipeline.Merger.
@@ -77,37 +104,28 @@ func (b *Book) PrepareCopy(ctx context.Context) (concurrent bool, err error) {
 	return err == nil, err
 }
 
-// IsDisputed reports whether stored quotes are newer than the source's, and wait for a Replace with
+// isDisputed reports whether stored quotes are newer than the source's, and wait for a replace with
 // current rows.
-func (b *Book) IsDisputed() bool {
+func (b *Book) isDisputed() bool {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	return len(b.ledger.disputed) > 0
 }
 
-// Replace applies all rows of a poll, and reviews the book. current says that the source was not
+// replace applies all rows of a poll, and reviews the book. current says that the source was not
 // behind. It reports whether any row has changed.
-func (b *Book) Replace(ctx context.Context, rows Rows, current bool) (changed bool, err error) {
+func (b *Book) replace(ctx context.Context, rows Rows, current bool) (changed bool, err error) {
 	err = b.review(ctx, func(l *quoteLedger) (changes []pipeline.Change) {
 		l.current = current
-		for id, old := range l.rows {
-			if _, stays := rows[id]; !stays && !old.Equal(quotes.Row{}) {
-				changes = append(changes, quoteChange(id, quotes.Row{}))
-			}
-		}
-		for id, row := range rows {
-			if !row.Equal(l.rows[id]) {
-				changes = append(changes, quoteChange(id, row))
-			}
-		}
+		changes = l.differences(rows, func(string) bool { return true })
 		changed = len(changes) > 0
 		return changes
 	})
 	return changed, err
 }
 
-// Complete is Replace for rows that are no newer than the stored changes. It applies only the rows
-// that no change has named.
+// Complete takes all rows of a reading that is no newer than the stored changes. It applies only
+// the rows that no change has named.
 func (b *Book) Complete(ctx context.Context, rows Rows) error {
 	return b.review(ctx, func(l *quoteLedger) (changes []pipeline.Change) {
 		for id, row := range rows {

@@ -34,6 +34,7 @@ type quoteLedger struct {
 	advice  hoursAdvice
 
 	waiting map[string]quotes.Waiting // by ID
+	order   order
 
 	news    quotes.News
 	counted map[string]quotes.Quote // It has the last quote of each ID whose day has had a report.
@@ -47,7 +48,7 @@ type quoteLedger struct {
 func newQuoteLedger(p *Plan) *quoteLedger {
 	q := &quoteLedger{plan: p, rows: Rows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1, opening: calendar.Never,
 		waiting: map[string]quotes.Waiting{}, zones: subjectZones{feed: p.feed}, disputed: map[string]bool{},
-		news: quotes.NewsOf(p.stage.columns), counted: map[string]quotes.Quote{},
+		news: quotes.NewsOf(p.stage.columns), counted: map[string]quotes.Quote{}, order: order{streamed: map[string]Commit{}},
 		stored: storedTails{stage: p.stage, table: p.bars.Target().Name, tails: map[string]*quotes.Tail{}}}
 	q.stored.today = q.today
 	return q
@@ -111,6 +112,21 @@ func (q *quoteLedger) takeDoubtful(fresh []pipeline.Change) (changes []pipeline.
 	return changes
 }
 
+// differences returns the changes that give the ledger all rows of a poll, for the selected IDs.
+func (q *quoteLedger) differences(rows Rows, selects func(id string) bool) (changes []pipeline.Change) {
+	for id, old := range q.rows {
+		if _, stays := rows[id]; !stays && !old.Equal(quotes.Row{}) && selects(id) {
+			changes = append(changes, quoteChange(id, quotes.Row{}))
+		}
+	}
+	for id, row := range rows {
+		if !row.Equal(q.rows[id]) && selects(id) {
+			changes = append(changes, quoteChange(id, row))
+		}
+	}
+	return changes
+}
+
 // merge returns what some changes do to the table. Bars have their keys, and quotes their IDs.
 func (q *quoteLedger) merge(ctx context.Context, changes []pipeline.Change) ([]pipeline.Change, error) {
 	needed := map[string]map[int64]bool{}
@@ -151,14 +167,19 @@ func (q *quoteLedger) apply(out []pipeline.Change, c *pipeline.Change) []pipelin
 	switch {
 	case r == nil:
 		return append(out, *c)
-	case quote == truncatedQuotes:
+	case quote != nil && q.order.isOvertaken(quote.commit):
+		return q.applyOvertaken(out, r.Subject, quote.Row)
+	case quote != nil && quote.truncates:
 		clear(q.rows)
 		clear(q.skipped)
 		clear(q.disputed)
 		q.truncated = true
 		return out
 	case quote != nil:
-		q.rows[r.Subject] = *quote
+		q.rows[r.Subject] = quote.Row
+		if quote.commit != (Commit{}) {
+			q.order.streamed[r.Subject] = quote.commit
+		}
 		return q.applyRow(out, r.Subject, q.current)
 	}
 	tail, typ := q.stored.tails[r.Subject], q.plan.reportType()
@@ -216,7 +237,7 @@ func (q *quoteLedger) applyRow(out []pipeline.Change, id string, retracts bool) 
 		return hours.isPremature(stored) || clock.IsAhead(stored) && clock.IsOfLaterDay(stored)
 	}))
 	for _, earlier := range q.waiting[id] {
-		if quote, err := clock.Date(earlier); err == nil { // only the current row can be a fault
+		if quote, err := clock.Date(earlier); err == nil && !tail.HasLater(quote) { // only the current row can be a fault
 			out = q.appendWrites(out, key, q.applyQuote(id, tail, quote, hours.effectOf(quote), &clock))
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/ingest/dataset"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
@@ -37,21 +36,28 @@ type Plan struct {
 type Rows map[string]quotes.Row
 
 // Inspect checks the quotes that complete a plan of bars. It returns nil if there are none.
-func Inspect(ctx context.Context, f *pipeline.Feed, bars *pipeline.Plan) (p *Plan, err error) {
+func Inspect(ctx context.Context, f *pipeline.Feed, bars *pipeline.Plan) (*Plan, error) {
 	stage, ok := f.Stage.(*Stage)
 	if !ok {
 		return nil, nil
 	}
-	p = &Plan{stage: stage, feed: f, Source: &pipeline.Plan{Key: []int{0}, Mapped: []int{0}}}
-	if p.bars, err = f.Mapper.NewPlan(ctx, bars.Fields); err != nil {
+	own, err := f.Mapper.NewPlan(ctx, bars.Fields)
+	if err != nil {
 		return nil, err
 	}
+	return stage.inspect(ctx, own)
+}
+
+// inspect is Inspect for a plan of bars that nothing else uses.
+func (s *Stage) inspect(ctx context.Context, bars *pipeline.Plan) (*Plan, error) {
+	f := s.feed
+	p := &Plan{stage: s, feed: f, bars: bars, Source: &pipeline.Plan{Key: []int{0}, Mapped: []int{0}}}
 	p.blank = slices.Repeat([]float64{protocol.Missing}, len(p.bars.Columns()))
 	if _, err := f.Database.QuoteTable(f.Quotes.From); err != nil {
 		return nil, fault.Stop(err)
 	}
 	names := []string{cmp.Or(f.Quotes.Subject, bars.Fields[bars.SubjectFields()[0]].Name)}
-	for _, c := range stage.columns {
+	for _, c := range s.columns {
 		p.Source.Mapped = append(p.Source.Mapped, len(names))
 		names = append(names, c.Name)
 	}
@@ -75,7 +81,7 @@ func (p *Plan) named(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("the quotes in %s: %w", p.feed.Quotes.From, err)
+	return fmt.Errorf("the quotes in %s: %w", p.feed.Quotes.From, fault.OfQuotes(err))
 }
 
 func (p *Plan) setClock() (err error) {
@@ -118,8 +124,8 @@ func (p *Plan) convert(row *dataset.Row) (id string, _ quotes.Row) {
 	return id, quotes.ReadRow(p.stage.columns, row.Fields[1:], row.Types[1:])
 }
 
-// Checksum returns the checksum of the rows that ReadAll reads.
-func (p *Plan) Checksum(ctx context.Context) (sqldb.Sum, error) {
+// checksum returns the checksum of the rows that ReadAll reads.
+func (p *Plan) checksum(ctx context.Context) (sqldb.Sum, error) {
 	sums, err := p.feed.Origin.Sums(ctx, p.relation, source.Checksum{Values: p.Source.Fields})
 	return sums[""], err
 }
@@ -183,6 +189,3 @@ func (p *Plan) quotedValues(bar *protocol.Report) []float64 {
 func (p *Plan) reportType() string {
 	return cmp.Or(p.bars.Target().DefaultReportType, protocol.DefaultReportType)
 }
-
-// Interval returns the time between polls of the quotes.
-func (p *Plan) Interval() time.Duration { return p.stage.poll }

@@ -26,6 +26,7 @@ type Stage struct {
 	columns []quotes.Column // the time, and then the values
 	poll    time.Duration
 	skipped skippedQuotes // as of the last Book.Report
+	standIn *standIn      // It is nil unless StandIn has started one since the last Relieve.
 
 	rule         quotes.HoursRule
 	hoursWarning atomic.Value // This is the text of the last warnOfHours, or "".
@@ -48,7 +49,7 @@ func Attach(f *pipeline.Feed, poll time.Duration) error {
 	}
 	rule, err := f.QuoteHours.Parse()
 	if err == nil {
-		f.Stage = &Stage{feed: f, columns: columns, poll: cmp.Or(poll, min(f.Poll, defaultPoll)), rule: rule}
+		f.Stage = &Stage{feed: f, columns: columns, poll: cmp.Or(poll, min(f.Poll, defaultPoll), defaultPoll), rule: rule}
 	}
 	return err
 }
@@ -67,10 +68,15 @@ func (s *Stage) Skipped() (count int, reason string) { return s.skipped.count, s
 
 // Reserve implements pipeline.Stage.
 func (s *Stage) Reserve(p *pipeline.Plan) error {
-	switch {
-	case !p.HasReports() || p.IsLong() || s.feed.DatedBy != "" || len(p.Key) != 2 || len(p.SubjectFields()) != 1 || p.Provides("declare_date"):
+	if !p.HasReports() || p.IsLong() || s.feed.DatedBy != "" || len(p.Key) != 2 || len(p.SubjectFields()) != 1 || p.Provides("declare_date") {
 		return fault.Stopf("quotes needs bars with one row for each subject and date, without declare dates or report types")
-	case s.feed.Quotes.Zone == "" && !p.Market().Zone.Given():
+	}
+	return s.reserveColumns(p)
+}
+
+// reserveColumns is Reserve for any plan of the table.
+func (s *Stage) reserveColumns(p *pipeline.Plan) error {
+	if s.feed.Quotes.Zone == "" && !p.Market().Zone.Given() {
 		return fault.Stopf("the trading day of a quote needs a zone; set %s, or name a tag of the subjects with quote-zone",
 			s.feed.Policy.Option("market-zone", "America/New_York"))
 	}

@@ -32,6 +32,11 @@ func (r Row) IsUndated() bool { return protocol.IsMissing(r.Values[0]) }
 // Equal reports whether two rows have the same content.
 func (r Row) Equal(other Row) bool { return r.Bad == other.Bad && sameValues(r.Values, other.Values) }
 
+// Precedes reports whether two rows both have a time, and this row has the earlier time.
+func (r Row) Precedes(other Row) bool {
+	return r.Values != nil && other.Values != nil && !r.IsUndated() && !other.IsUndated() && r.Values[0] < other.Values[0]
+}
+
 // IsAtMidnight reports whether the time of a row is a midnight, on its own clock or in UTC.
 func (r Row) IsAtMidnight() bool { return int64(r.Values[0])%protocol.SecondsPerDay == 0 }
 

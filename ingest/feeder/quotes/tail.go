@@ -129,6 +129,12 @@ func (t *Tail) HasBar() bool { return len(t.bars) > 0 }
 // HasQuote reports whether the report of a day is a quote that follows the bars.
 func (t *Tail) HasQuote(day int64) bool { return day > t.newestBar() && t.find(day) >= 0 }
 
+// HasLater reports whether the day of a quote has a quote with a later time.
+func (t *Tail) HasLater(q Quote) bool {
+	at := t.find(q.Day)
+	return at >= 0 && t.quotes[at].Time() > q.Time()
+}
+
 // EndsBlank reports whether the newest report is a quote without any number.
 func (t *Tail) EndsBlank() bool {
 	newest := t.Newest()

@@ -3,11 +3,20 @@ package record
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// failure is the error that interrupts a feed.
+type failure struct {
+	text         string
+	sparesQuotes bool
+}
+
 // SetFailure gives the following writes an error, until Resume.
-func (s *Status) SetFailure(err error) { s.failure.Store(new(protocol.FeedText(err.Error()))) }
+func (s *Status) SetFailure(err error) {
+	s.failure.Store(&failure{protocol.FeedText(err.Error()), fault.SparesQuotes(err)})
+}
 
 // Failing reports whether the feeder's writes have an error.
 func (s *Status) Failing() bool { return s.failure.Load() != nil }

@@ -133,7 +133,7 @@ func (r *Record) StoreFailure(ctx context.Context, failure error) {
 			return nil
 		}
 		r.inheritLag(stored)
-		w := &protocol.FeedWrite{Status: r.Status.report(r.o.Heartbeat)}
+		w := &protocol.FeedWrite{Status: r.report()}
 		if r.session == 0 {
 			w.Status.SlotBytes = stored.SlotBytes // this feeder has not measured it
 		}

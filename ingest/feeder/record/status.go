@@ -12,9 +12,11 @@ import (
 
 // Status is what a feeder reports with its writes and in its metrics.
 type Status struct {
-	failure     atomic.Pointer[string]    // nil = the feed makes progress
+	failure     atomic.Pointer[failure]   // nil = the feed makes progress
 	behind      atomic.Pointer[horizon]   // nil = no change is missing
 	stageDue    atomic.Pointer[time.Time] // nil = no stage polls a second table
+	quotesDue   atomic.Pointer[time.Time] // The last proof of the quotes lasts until then. It may be nil.
+	explanation atomic.Pointer[string]    // This is the reason of the last Writer.Explain. It may be nil.
 	sourceLag   atomic.Int64              // nanoseconds by which the source is behind its own primary
 	sourceStop  atomic.Pointer[time.Time] // from when it has not followed that primary; nil = it does
 	slotBytes   atomic.Int64
@@ -88,6 +90,12 @@ func (s *Status) Confirm(asOf time.Time, grace time.Duration) {
 	}
 }
 
+// IsConfirmed reports whether the table is known to have all changes up to a time.
+func (s *Status) IsConfirmed(asOf time.Time) bool {
+	h := s.behind.Load()
+	return h != nil && !h.since.Before(asOf)
+}
+
 // Resume ends the state "failing" with the next write.
 func (s *Status) Resume() { s.failure.Store(nil) }
 
@@ -109,12 +117,15 @@ func (s *Status) Lag() (lag time.Duration) {
 	return lag
 }
 
-func (s *Status) report(heartbeat time.Duration) protocol.FeedStatus {
-	r := protocol.FeedStatus{LagMillis: s.Lag().Milliseconds(), SlotBytes: s.slotBytes.Load(), Interval: int64(math.Ceil(heartbeat.Seconds()))}
-	if text := s.failure.Load(); text != nil {
-		r.Error = *text
+// report returns the status for a write.
+func (r *Record) report() protocol.FeedStatus {
+	s := &r.Status
+	lag, failed := s.Lag(), s.failure.Load()
+	status := protocol.FeedStatus{LagMillis: lag.Milliseconds(), SlotBytes: s.slotBytes.Load(), Interval: int64(math.Ceil(r.o.Heartbeat.Seconds()))}
+	if status.Error = r.vouchForQuotes(lag, failed); status.Error == "" && failed != nil {
+		status.Error = failed.text
 	}
-	return r
+	return status
 }
 
 // count counts an acknowledged write.

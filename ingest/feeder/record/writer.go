@@ -29,6 +29,7 @@ type Writer struct {
 	expected  string
 	lastWrite atomic.Pointer[time.Time] // the claim is the first
 	lagging   atomic.Bool               // the last write reported a lag of a second or more
+	vouched   atomic.Bool               // The last write has vouched for the quotes.
 	explained string                    // why the status says that the feed is degraded
 }
 
@@ -81,8 +82,11 @@ func (w *Writer) send(ctx context.Context, req *protocol.FeedWrite, cursor strin
 	if err := w.resolveTopics(ctx, req); err != nil {
 		return err
 	}
-	status := w.record.Status.report(w.record.o.Heartbeat)
-	status.Error = cmp.Or(req.Status.Error, status.Error)
+	status := w.record.report()
+	vouches := feedstate.VouchesForQuotes(status.Error)
+	if !vouches {
+		status.Error = cmp.Or(req.Status.Error, status.Error)
+	}
 	req.Status = status
 	err := w.record.o.Retry(ctx, func() error {
 		if w.Intercept == nil {
@@ -96,6 +100,7 @@ func (w *Writer) send(ctx context.Context, req *protocol.FeedWrite, cursor strin
 	if err == nil {
 		w.lastWrite.Store(new(time.Now()))
 		w.lagging.Store(status.LagMillis >= time.Second.Milliseconds())
+		w.vouched.Store(vouches)
 		w.record.Status.count(req)
 	}
 	return err
@@ -183,6 +188,7 @@ func (w *Writer) Remove(ctx context.Context, _ string, removals []protocol.Remov
 // Explain is Advance, and also stores why the feed is degraded as its last error, unless the reason
 // is "" or the session has stored it.
 func (w *Writer) Explain(ctx context.Context, req *protocol.FeedWrite, next Cursor, reason string) error {
+	w.record.Status.explanation.Store(&reason)
 	if reason == "" || reason == w.explained {
 		return w.Advance(ctx, req, next)
 	}

@@ -206,6 +206,16 @@ func IsAbsent(err error) bool {
 	return ok && (e.Number == noSuchTable || e.Number == invalidView)
 }
 
+// IsUnknownColumn reports whether an error says that a statement names a missing column.
+func IsUnknownColumn(err error) bool {
+	const undefinedColumn, badField = "42703", 1054
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e.Code == undefinedColumn
+	}
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	return ok && e.Number == badField
+}
+
 // IsRowSecurity reports whether row security has failed a query with Query.Unfiltered. PostgreSQL
 // gives that error the code of any missing privilege, and translates its text.
 func IsRowSecurity(err error) bool {

@@ -14,6 +14,24 @@ import (
 // sets Feed.Failing in the stored record until the next write, although the feed has not stopped.
 const Explanation = "the feed continues: "
 
+// These texts start the error of each write of a feed whose quotes are current although its bars
+// are not. The first is an Explanation, and the second precedes the error that stops the bars.
+const (
+	BarsAreBehind   = Explanation + "its quotes are current, but its bars are behind"
+	BarsHaveStopped = "the quotes continue, but the bars have stopped: "
+)
+
+// VouchesForQuotes reports whether the error of a write says that the feed's quotes are current.
+func VouchesForQuotes(text string) bool {
+	return strings.HasPrefix(text, BarsAreBehind) || strings.HasPrefix(text, BarsHaveStopped)
+}
+
+// hasCurrentQuotes reports whether the last write of a stored feed has vouched for its quotes, and
+// is recent enough to count.
+func hasCurrentQuotes(f *protocol.Feed, now int64) bool {
+	return f.Failing && VouchesForQuotes(f.LastError) && !Overdue(f, now)
+}
+
 // Failing reports whether the last write of a stored feed had an error other than an Explanation.
 func Failing(f *protocol.Feed) bool { return f.Failing && !strings.HasPrefix(f.LastError, Explanation) }
 

@@ -60,11 +60,14 @@ func AppendProblems(dst []byte, feeds []protocol.Feed, now int64) []byte {
 	return dst
 }
 
-// problemOf returns "" for a feed that keeps its table current. The feed's error is left out: it
-// may quote rows.
+// problemOf returns "" for a feed that keeps its table current, which it does as long as its quotes
+// are current. The feed's error is left out: it may quote rows.
 func problemOf(f *protocol.Feed, now int64) string {
 	if f.AwaitsFirstCopy() && !Failing(f) && !Overdue(f, now) {
 		return "has not finished its first copy"
+	}
+	if hasCurrentQuotes(f, now) && EmptiedAt(f) == 0 {
+		return ""
 	}
 	return outageOf(f, now)
 }

@@ -82,6 +82,7 @@ var wallClocks = []Exception{
 	{"ingest/feeder/quotebook/ledger.go", "whether the time of a quote is in the future"},
 	{"ingest/feeder/quotes/row.go", "the times of quotes, which are data"},
 	{"ingest/feeder/pipeline/completeness.go", "when a table was emptied, for people; the cutoffs of retentions, which are data"},
+	{"ingest/feeder/pipeline/retention.go", "whether the date of a row is in the future"},
 	{"ingest/feeder/pipeline/undated.go", "the day from which a value counts, which is data"},
 	{"ingest/feeder/record/status.go", "the time of the last success, for people"},
 	{"bench/compare/feeds.go", "the time of a commit in another process"},

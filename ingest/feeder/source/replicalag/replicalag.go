@@ -49,6 +49,8 @@ type Meter struct {
 	awaited []awaited       // oldest first
 	counted time.Duration   // the largest lag since the start of the last poll
 
+	observes bool // It is a result of NewObserver.
+
 	contacts contacts
 	lost     *contact  // at the last reading; nil = no link was lost
 	stopped  bool      // the replica did not follow its primary at that reading
@@ -60,6 +62,9 @@ type Meter struct {
 
 // New returns the meter of a feed. It sends no query.
 func New(f *pipeline.Feed) *Meter { return &Meter{feed: f} }
+
+// NewObserver returns a second meter for a feed, whose Measure leaves the feed's lag as it is.
+func NewObserver(f *pipeline.Feed) *Meter { return &Meter{feed: f, observes: true} }
 
 // Lag returns the lag at the last reading.
 func (m *Meter) Lag() time.Duration { return m.lag }
@@ -138,7 +143,7 @@ func (m *Meter) setLag(state *source.Replica, began time.Time, lag time.Duration
 		lag = max(lag, time.Since(m.unprovenSince))
 	}
 	m.lag, m.since = lag.Truncate(time.Second), time.Now().Add(-lag)
-	if m.keepsFallingBehind() { // The poll that follows must not pass for current.
+	if m.keepsFallingBehind() && !m.observes { // The poll that follows must not pass for current.
 		m.noteStop()
 	}
 }

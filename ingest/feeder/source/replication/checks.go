@@ -87,7 +87,7 @@ func (c *catalog) check(used []string) error {
 	}
 	for _, name := range used {
 		if c.columns[name].generated != "" {
-			return fault.Stopf("the column %s is generated, and is not replicated; ignore it (-ignore), or %s", name, usePolling)
+			return fault.OfColumn(fault.Stopf("the column %s is generated, and is not replicated; ignore it (-ignore), or %s", name, usePolling))
 		}
 	}
 	return nil

@@ -51,6 +51,11 @@ func (s *session) copy(ctx context.Context, m *mappedTable) (err error) {
 	if err != nil {
 		return err
 	}
+	stop, err := s.pollDuringCopy(ctx, m)
+	if err != nil {
+		return err
+	}
+	defer stop()
 	copied, err := s.copyTables(ctx, m)
 	if err != nil {
 		return err
@@ -61,18 +66,14 @@ func (s *session) copy(ctx context.Context, m *mappedTable) (err error) {
 	f := newFeedStream(m)
 	f.catchesUp = true
 	for i, in := range f.inputs {
-		in.relation, in.copied = layouts[i], copied[i]
+		in.relation = layouts[i]
 	}
+	f.inputs[0].copied = copied // The book knows which changes of the quotes it has.
 	return s.catchUp(ctx, f)
 }
 
-// copyTables copies the tables of a feed whose backlog is open, and returns the snapshot of each.
-// That of the quotes is the later one, so the backlog never takes a polled quote back.
-func (s *session) copyTables(ctx context.Context, m *mappedTable) ([]*snapshot, error) {
-	stop, err := s.pollDuringCopy(ctx, m)
-	if err != nil {
-		return nil, err
-	}
+// copyTables copies the tables of a feed whose backlog is open, and returns the bars' snapshot.
+func (s *session) copyTables(ctx context.Context, m *mappedTable) (_ *snapshot, err error) {
 	waiting := time.AfterFunc(10*time.Second, func() { s.Feed.Log.Info("the copy waits for the transactions that are changing its table") })
 	for _, t := range m.tables() {
 		if err == nil {
@@ -84,12 +85,13 @@ func (s *session) copyTables(ctx context.Context, m *mappedTable) ([]*snapshot, 
 	if err == nil {
 		copied, err = s.mirror(ctx, m)
 	}
-	stop()
 	if err != nil || m.stage == nil {
-		return []*snapshot{copied}, err
+		return copied, err
 	}
-	quoted, err := s.pollQuotes(ctx, m)
-	return []*snapshot{copied, quoted}, err
+	if err := s.pollQuotes(ctx, ctx, m.stage); err != nil {
+		return nil, err
+	}
+	return copied, s.stream.checkUnchanged(ctx, m) // A snapshot shows a rewritten table as empty.
 }
 
 // openBacklog starts to collect the changes of a feed, and returns the layout of the next rows of

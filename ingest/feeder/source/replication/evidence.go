@@ -64,11 +64,15 @@ type readings struct {
 	mutex   sync.Mutex
 	pending []reading // oldest first
 	last    reading   // reached or not
+	since   time.Time // The stream has reached the reading of this time, or that was the first.
 }
 
 func (r *readings) add(next reading) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
+	if r.since.IsZero() {
+		r.since = next.at
+	}
 	next.settled = next.flushed == r.last.flushed
 	if n := len(r.pending); n == maxReadings || n > 0 && next.settled {
 		r.pending = r.pending[:n-1]
@@ -91,7 +95,7 @@ func (r *readings) reach(p *progress) time.Time {
 	defer r.mutex.Unlock()
 	for i, one := range slices.Backward(r.pending) {
 		if one.reachedBy(p) {
-			r.pending = slices.Delete(r.pending, 0, i+1)
+			r.pending, r.since = slices.Delete(r.pending, 0, i+1), one.at
 			return one.at
 		}
 	}
@@ -174,6 +178,14 @@ func (e *evidence) needsKeepalive() (bool, error) {
 		return false, fmt.Errorf("%w: its log has grown, but the replication connection has been silent for %s", fault.ErrUnreachable, hungAfter)
 	}
 	return true, nil
+}
+
+// isBehind reports whether the stream has a lag. It needs no lock, so it does not wait for a write.
+func (s *stream) isBehind() bool {
+	r := &s.evidence.readings
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	return len(r.pending) > 0 && time.Since(r.since) > readingInterval(s.lead.Heartbeat)+proofAllowance
 }
 
 // prove tells the feeds as of when they are current.

@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/quotebook"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 )
 
@@ -24,6 +25,7 @@ type feedStream struct {
 	altered chan struct{} // asks the feed's goroutine to inspect the table
 
 	xid       uint32            // of the last transaction that changed the table
+	commit    quotebook.Commit  // It identifies that transaction for the quotes.
 	changed   bool              // by the open transaction
 	committed []pipeline.Change // and not written yet
 	bytes     int               // of those
@@ -44,7 +46,7 @@ func newFeedStream(m *mappedTable) *feedStream {
 	for _, t := range m.tables() {
 		in := &input{mappedTable: t, table: numberOf(t.catalog.table().oid), rows: f.batch, unique: t.catalog.isUnique(t.plan, true), altered: f.altered}
 		if t != m {
-			m.stage.connect(in, f.batch)
+			m.stage.connect(in, f)
 		}
 		f.inputs = append(f.inputs, in)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/ingest/feeder/quotebook"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/record"
 )
 
@@ -65,7 +66,7 @@ func (a *applier) change(ctx context.Context, table uint32, apply func(*feedStre
 		if in := f.inputOf(table); in == nil || f.reason != nil || in.copied != nil && in.copied.has(a.xid) {
 			continue
 		}
-		f.xid = a.xid
+		f.xid, f.commit = a.xid, quotebook.Commit{XID: a.xid, LSN: uint64(a.current.LSN)}
 		isNew, err := f.history.admit(a.current)
 		if isNew {
 			err = apply(f)

@@ -1,9 +1,12 @@
 package replication
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
+
+	"github.com/jackc/pglogrepl"
 
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/ingest/feeder/pipeline"
@@ -12,13 +15,14 @@ import (
 )
 
 // A feed with quotes follows two tables at one position. The table of its quotes is checked and
-// published like that of its bars, and fails with it.
+// published like that of its bars. The quotes are polled too while the feed is being copied, and
+// while the stream is behind, as in a backfill.
 
 // reviewInterval limits how long a quote waits after its subject has got a zone.
 const reviewInterval = time.Second
 
-// copyPollPause is the pause before each poll of the quotes during a copy.
-const copyPollPause = 500 * time.Millisecond
+// pollPause is the pause before each poll of the quotes.
+const pollPause = 500 * time.Millisecond
 
 // stageTable is the table of a feed's quotes.
 type stageTable struct {
@@ -35,8 +39,8 @@ func (m *mappedTable) openStage() {
 }
 
 // connect sends the rows of the table's input to the batch of the bars.
-func (s *stageTable) connect(in *input, b *pipeline.Batch) {
-	sink := s.quotes.Sink(b)
+func (s *stageTable) connect(in *input, f *feedStream) {
+	sink := s.quotes.Sink(f.batch, &f.commit)
 	in.rows, in.truncate = sink, sink.Truncate
 }
 
@@ -66,48 +70,84 @@ func (r *replicator) inspectStage(ctx, limited context.Context, m *mappedTable) 
 			q.catalog.table().name, m.feed.Database.Quote(q.plan.Fields[0].Name), usePolling))
 	}
 	if err := r.checkTable(ctx, q.mappedTable); err != nil {
-		return fault.OfTable(err)
+		return fault.OfTable(fault.OfQuotes(err))
 	}
 	return nil
 }
 
-// readQuotes reads all quotes in a new snapshot, which it returns closed. It waits until the stream
-// has passed that snapshot, so the other feeds have stored its subjects and its splits.
-func (s *session) readQuotes(ctx context.Context, q *stageTable) (quotebook.Rows, *snapshot, error) {
-	state, err := exportSnapshot(ctx, s.Feed.Database)
-	if err != nil {
-		return nil, nil, err
-	}
-	var rows quotebook.Rows
-	end, err := state.end(ctx)
-	if err == nil {
-		rows, err = q.quotes.ReadAll(ctx, state.name)
-	}
-	state.close()
-	if err == nil {
-		err = s.stream.await(ctx, end)
-	}
-	return rows, state, err
+// polledQuotes are all quotes in a snapshot.
+type polledQuotes struct {
+	rows  quotebook.Rows
+	state *snapshot     // It is closed.
+	end   pglogrepl.LSN // This position follows the commits of the snapshot.
 }
 
-// pollQuotes applies the source's present quotes while a feed does not follow the stream, and
-// returns their snapshot.
-func (s *session) pollQuotes(ctx context.Context, m *mappedTable) (*snapshot, error) {
-	rows, state, err := s.readQuotes(ctx, m.stage)
-	if err == nil {
-		err = s.stream.checkUnchanged(ctx, m)
-	}
-	if err == nil {
-		err = s.Feed.AwaitLeaders(ctx, pipeline.DigestByReading)
-	}
-	if err == nil {
-		_, err = m.stage.book.Replace(ctx, rows, true)
-	}
-	return state, err
+// has is the quotebook.Snapshot of the quotes.
+func (p *polledQuotes) has(c quotebook.Commit) bool {
+	// IDs of transactions wrap around, though not within this many bytes of the log.
+	const comparableBytes = 1 << 32
+	end := uint64(p.end)
+	return c.LSN < end && (end-c.LSN > comparableBytes || p.state.has(c.XID))
 }
 
-// pollDuringCopy keeps the quotes current while the bars are copied again, which may take long. It
-// polls them until the caller calls stop, which waits for the running poll.
+// readQuotes reads all quotes in a new snapshot.
+func (s *session) readQuotes(ctx context.Context, q *stageTable) (p *polledQuotes, err error) {
+	p = &polledQuotes{}
+	if p.state, err = exportSnapshot(ctx, s.Feed.Database); err != nil {
+		return nil, err
+	}
+	defer p.state.close()
+	if p.end, err = p.state.end(ctx); err == nil {
+		p.rows, err = q.quotes.ReadAll(ctx, p.state.name)
+	}
+	return p, err
+}
+
+// pollQuotes applies the source's present quotes beside the stream. Only its reads and waits end
+// with reading, because a canceled write would leave the book unusable.
+func (s *session) pollQuotes(ctx, reading context.Context, q *stageTable) error {
+	s.polling.Lock()
+	defer s.polling.Unlock()
+	return q.book.Prove(ctx, reading, func() error {
+		polled, err := s.readQuotes(reading, q)
+		if err != nil {
+			return err
+		}
+		// The stream should have stored the snapshot's subjects, and must have stored its splits.
+		canSkip := func() bool { return reading.Err() != nil || !s.Feed.HasReplicatedLeaders() && s.stream.isBehind() }
+		if err := s.stream.awaitUnless(ctx, polled.end, canSkip); err != nil {
+			return err
+		}
+		if err := cmp.Or(reading.Err(), s.Feed.AwaitLeaders(reading, pipeline.DigestByReading)); err != nil {
+			return err
+		}
+		return q.book.Overtake(ctx, polled.rows, polled.has)
+	})
+}
+
+// pollBeside polls the quotes whenever that is needed, until the caller calls stop. The feed itself
+// meets any lasting error, and reports it.
+func (s *session) pollBeside(ctx context.Context, q *stageTable, needed func() bool) (stop func()) {
+	reading, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for warned := false; pause.For(reading, pollPause) == nil; {
+			if !needed() {
+				continue
+			}
+			if err := s.pollQuotes(ctx, reading, q); err != nil && reading.Err() == nil && !warned {
+				warned = true
+				s.Feed.Log.Warn("a poll of the quotes has failed", "error", err)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// pollDuringCopy is pollBeside for a copy, unless the feed has no quotes or the copy is its first.
 func (s *session) pollDuringCopy(ctx context.Context, m *mappedTable) (stop func(), _ error) {
 	if m.stage == nil {
 		return func() {}, nil
@@ -115,33 +155,20 @@ func (s *session) pollDuringCopy(ctx context.Context, m *mappedTable) (stop func
 	if concurrent, err := m.stage.book.PrepareCopy(ctx); !concurrent {
 		return func() {}, err
 	}
-	// Only the pauses are canceled. A canceled query would close the stream's control connection,
-	// and a canceled write would leave the book unusable.
-	pausing, cancel := context.WithCancel(ctx)
-	var polling sync.WaitGroup
-	polling.Go(func() {
-		for warned := false; pause.For(pausing, copyPollPause) == nil; {
-			// A lasting error also fails the poll that ends the copy.
-			if _, err := s.pollQuotes(ctx, m); err != nil && ctx.Err() == nil && !warned {
-				warned = true
-				s.Feed.Log.Warn("a poll of the quotes has failed during the copy", "error", err)
-			}
-		}
-	})
-	return func() {
-		cancel()
-		polling.Wait()
-	}, nil
+	return s.pollBeside(ctx, m.stage, func() bool { return true }), nil
 }
 
 // recallQuotes reads the quotes for a feed that has continued without a copy. The stream does not
 // repeat them, and they count again when a bar is deleted or a zone changes.
 func (s *session) recallQuotes(ctx context.Context, f *feedStream) error {
-	rows, _, err := s.readQuotes(ctx, f.stage)
+	polled, err := s.readQuotes(ctx, f.stage)
+	if err == nil {
+		err = s.stream.await(ctx, polled.end)
+	}
 	if err != nil {
 		return err
 	}
-	return s.whileFollowing(ctx, f, func() error { return f.stage.book.Complete(ctx, rows) })
+	return s.whileFollowing(ctx, f, func() error { return f.stage.book.Complete(ctx, polled.rows) })
 }
 
 // tendStage reviews the quotes of a feed, until it has left the stream.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -27,6 +28,7 @@ type session struct {
 	why    string       // the reason for the next copy
 	// upstream measures a source that is itself a logical subscriber.
 	upstream *replicalag.Meter
+	polling  sync.Mutex // It keeps the polls of the quotes in the order of their snapshots.
 
 	// The stream's mutex guards the rest.
 	table     uint32   // its OID; 0 = unknown
@@ -81,6 +83,8 @@ func (s *session) attempt(ctx context.Context) error {
 func (s *session) tend(ctx context.Context, f *feedStream, copied bool) error {
 	if f.stage != nil {
 		s.stream.group.Go(func() error { return s.tendStage(ctx, f, copied) })
+		stop := s.pollBeside(ctx, f.stage, s.stream.isBehind)
+		defer stop()
 	}
 	return s.watch(ctx, f)
 }

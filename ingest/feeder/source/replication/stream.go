@@ -80,7 +80,12 @@ func (s *stream) exclusively(do func() error) error {
 
 // await waits until the attached feeds have stored all transactions before a position.
 func (s *stream) await(ctx context.Context, position pglogrepl.LSN) error {
-	for {
+	return s.awaitUnless(ctx, position, func() bool { return false })
+}
+
+// awaitUnless is await, but also ends without an error once a condition holds.
+func (s *stream) awaitUnless(ctx context.Context, position pglogrepl.LSN, givesUp func() bool) error {
+	for !givesUp() {
 		reached := false
 		err := s.exclusively(func() error {
 			reached = s.received >= position
@@ -96,6 +101,7 @@ func (s *stream) await(ctx context.Context, position pglogrepl.LSN) error {
 			return err
 		}
 	}
+	return nil
 }
 
 // announce logs that no feed is being copied any more.
