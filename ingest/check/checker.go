@@ -27,6 +27,7 @@ type Checker struct {
 	splits        int   // the column of split ratios, or -1
 	previousClose int   // It is the column of the exchange's previous close, or -1.
 	found         []Finding
+	forecasts     bool  // It is set if reports are declared before their periods end by design.
 	unread        error // It is set once the user was not allowed to read the split ratios.
 
 	// State of the current subject.
@@ -49,6 +50,7 @@ func NewChecker(t *protocol.Table, o Options) (*Checker, error) {
 	}
 	c := &Checker{o: o, indicators: t.Indicators, series: series, recent: map[string][]Report{}, last: map[track][]observation{}}
 	c.splits = tableref.RatiosColumn(t, t.Splits)
+	c.forecasts = t.Forecasts
 	c.previousClose = -1
 	if t.Splits == "" { // A table with ratios relies on them, so it must have every split.
 		c.previousClose = slices.IndexFunc(t.Indicators, func(in protocol.Indicator) bool { return colkind.Names("previous-close").Has(in.ID) })
@@ -78,7 +80,7 @@ func (c *Checker) Add(r Report) error {
 			return err
 		}
 	}
-	if c.o.Applies(RuleEarly) && r.DeclareDate.Given && dayOf(r.DeclareDate.Seconds) < dayOf(r.ReportDate) {
+	if c.o.Applies(RuleEarly) && !c.forecasts && r.DeclareDate.Given && dayOf(r.DeclareDate.Seconds) < dayOf(r.ReportDate) {
 		c.found = append(c.found, Finding{Head: r.Head, Subject: r.Subject, Name: r.Name, Value: protocol.Missing, Rule: RuleEarly,
 			Reason: "declared on " + times.Format(r.DeclareDate.Seconds) + ", before its period ends"})
 	}

@@ -224,3 +224,19 @@ func TestErrorsNameTheCause(t *testing.T) {
 		}
 	}
 }
+
+func TestAForecastIsNotDeclaredEarly(t *testing.T) {
+	for forecasts, want := range map[bool]int{false: 1, true: 0} {
+		c, err := check.NewChecker(&protocol.Table{Forecasts: forecasts}, check.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		head := protocol.Head{ReportDate: date(t, "2024-12-31"), DeclareDate: protocol.At(date(t, "2024-01-15"))}
+		if err := c.Add(check.Report{Head: head, Subject: "a"}); err != nil {
+			t.Fatal(err)
+		}
+		if got := len(c.Take()); got != want {
+			t.Errorf("with forecasts %t: %d findings, want %d", forecasts, got, want)
+		}
+	}
+}

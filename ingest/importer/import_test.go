@@ -209,6 +209,12 @@ func TestImportCountsEarlyDeclarations(t *testing.T) {
 	if err != nil || s.Early != 2 || s.FirstEarly != "line 3: x, report_date 2022-12-31, declare_date 2022-12-30" {
 		t.Errorf("%d, %q, %v", s.Early, s.FirstEarly, err)
 	}
+	o := importer.Options{Table: wideTable, DryRun: true}
+	o.Table.Forecasts = true
+	s, err = importer.Import(t.Context(), sourceFor(t, "subject,report_date,declare_date,a\nx,2021,2020,1\n", &o), nil, o)
+	if err != nil || s.Early != 0 {
+		t.Errorf("%d forecasts are early, %v", s.Early, err)
+	}
 }
 
 // TestImportCountsDatesThatAreZero holds that 0 in place of a date is read as its second, and

@@ -9,10 +9,10 @@ import (
 )
 
 // suspect counts a report whose dates are probably a mistake: it is declared before its report
-// date, or that is the digit 0.
+// date although it is no forecast, or that date is the digit 0.
 func (i *importer) suspect(rec *dataset.Record) {
 	r := &rec.Report
-	if r.DeclareDate.Given && protocol.DayStart(r.DeclareDate.Seconds) < protocol.DayStart(r.ReportDate) {
+	if !i.table.Forecasts && r.DeclareDate.Given && protocol.DayStart(r.DeclareDate.Seconds) < protocol.DayStart(r.ReportDate) {
 		if i.sum.Early++; i.sum.Early == 1 {
 			i.sum.FirstEarly = described(rec)
 		}
