@@ -176,7 +176,7 @@ func TestTwoFeedsOfSubjects(t *testing.T) {
 }
 
 func checkTwoTables(w *world, keys, common string) {
-	first := keys + "[feed stocks] | from = stocks" + common
+	first := noWaitKey + keys + "[feed stocks] | from = stocks" + common
 	f := w.launch("-config", w.sections(first))
 	w.reaches("stocks", protocol.FeedOK, "")
 	f.stop()
