@@ -21,7 +21,11 @@ type priceReader struct {
 
 func (b *backtestSource) Prices(q *protocol.Period, visit func(*backtest.Prices)) error {
 	r := &b.prices
-	r.visit, q.Adjusted = b.markingRelisted(q.Table, visit), b.splits.Applied
+	marking, err := b.markingRelisted(q, visit)
+	if err != nil {
+		return err
+	}
+	r.visit, q.Adjusted = marking, b.splits.Applied
 	if err := b.run(&request{op: protocol.OpPeriod, message: q, response: &r.result, prices: r}); err != nil {
 		return err
 	}
@@ -39,21 +43,50 @@ func (b *backtestSource) Prices(q *protocol.Period, visit func(*backtest.Prices)
 	return nil
 }
 
-// markingRelisted returns a function that sets Prices.Relisted for the prices of a table, and then
+// markingRelisted returns a function that sets Prices.Relisted for the prices of a query, and then
 // calls visit.
-func (b *backtestSource) markingRelisted(table string, visit func(*backtest.Prices)) func(*backtest.Prices) {
+func (b *backtestSource) markingRelisted(q *protocol.Period, visit func(*backtest.Prices)) (func(*backtest.Prices), error) {
 	catalog := b.root.Catalog()
-	if slot, ok := catalog.Find(table); !ok || catalog.Table(slot).Cadence != protocol.CadenceDay {
-		return visit
+	if slot, ok := catalog.Find(q.Table); !ok || catalog.Table(slot).Cadence != protocol.CadenceDay {
+		return visit, nil
 	}
+	earlier, err := b.datesBefore(q)
 	return func(p *backtest.Prices) {
+		dates := p.Dates
+		if date, ok := earlier[p.Subject]; ok {
+			dates = append(slices.Clip(dates), date)
+		}
 		if number, ok := b.root.Find(p.Subject); ok {
-			if relisting := b.root.RelistingAmong(number, p.Dates); relisting != model.NoRelisting {
-				p.Relisted = slices.IndexFunc(p.Dates, func(date int64) bool { return date < relisting })
+			if relisting := b.root.RelistingAmong(number, dates); relisting != model.NoRelisting {
+				p.Relisted = slices.IndexFunc(dates, func(date int64) bool { return date < relisting })
 			}
 		}
 		visit(p)
+	}, err
+}
+
+// datesBefore returns the last report date before the range of a query, for those of its subjects
+// whose ticker may change hands within the range. The range may begin in the gap between the two.
+func (b *backtestSource) datesBefore(q *protocol.Period) (map[string]int64, error) {
+	from := q.Range.From.Seconds
+	before := protocol.Snapshot{View: q.View, Timestamp: protocol.At(from - 1)}
+	for _, key := range q.Subjects {
+		if number, ok := b.root.Find(key); ok && b.root.MayRelistFrom(number, from) {
+			before.Subjects = append(before.Subjects, key)
+		}
 	}
+	if len(before.Subjects) == 0 || !q.Range.From.Given || from <= protocol.MinTime {
+		return nil, nil
+	}
+	var result protocol.Result
+	if err := b.run(&request{op: protocol.OpSnapshot, message: &before, response: &result}); err != nil {
+		return nil, err
+	}
+	dates := make(map[string]int64, result.Rows())
+	for row, subject := range result.Subjects {
+		dates[subject.Key] = result.Heads[row].ReportDate
+	}
+	return dates, nil
 }
 
 // begin returns the empty prices of a subject.

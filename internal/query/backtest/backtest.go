@@ -44,7 +44,7 @@ type Prices struct {
 	Dates   []int64 // in seconds
 	Values  []float64
 	// Relisted is the number of leading rows that belong to a later company with the same ticker as
-	// the other rows. It is 0 if all rows belong to one company.
+	// the subject's earlier reports. It is 0 if the ticker changes hands at none of the rows.
 	Relisted int
 }
 

@@ -32,7 +32,7 @@ func (r *run) priceBenchmark() error {
 		jumps := all.jumps()
 		for i := range r.periods {
 			p := &r.periods[i]
-			h := all.boughtIn(p, r.q.ZeroIsLoss)
+			h := all.boughtIn(p)
 			t := r.hold(key, h, p)
 			found = found || t.note != NotBought
 			isLoss := t.endsAtZero && r.q.ZeroIsLoss
@@ -89,7 +89,7 @@ func (r *run) priceSubject(key string, all *history) {
 	s, jumps := &r.subjects[r.byKey[key]], all.jumps()
 	for _, at := range s.holdings {
 		p := &r.periods[at.period]
-		held, h := &p.holdings[at.index], all.boughtIn(p, r.q.ZeroIsLoss)
+		held, h := &p.holdings[at.index], all.boughtIn(p)
 		held.trade = r.hold(key, h, p)
 		r.held += p.moves.add(p, h, &held.trade, held.weight)
 		r.noteJumps(key, jumps, &held.trade, true)
@@ -97,7 +97,7 @@ func (r *run) priceSubject(key string, all *history) {
 	at := s.first
 	for range s.matches {
 		p := &r.periods[at.period]
-		m, h := &p.matches[at.index], all.boughtIn(p, r.q.ZeroIsLoss)
+		m, h := &p.matches[at.index], all.boughtIn(p)
 		earned, ok := h.plainReturn(p)
 		if !ok || p.lacks == noPrices || len(jumps) > 0 && len(r.splits.Ratios) > 0 {
 			t := r.hold(key, h, p)
@@ -162,7 +162,7 @@ func (h *history) read(p *Prices) {
 	slices.Reverse(quotes)
 	h.quotes = quotes
 	if n := p.Relisted; n > 0 {
-		h.companies = new([2]history)
+		h.companies, h.relisted = new([2]history), protocol.DayStart(p.Dates[n-1])/protocol.SecondsPerDay
 		h.companies[0].read(&Prices{Dates: p.Dates[n:], Values: p.Values[n:]})
 		h.companies[1].read(&Prices{Dates: p.Dates[:n], Values: p.Values[:n]})
 	}

@@ -32,14 +32,17 @@ type history struct {
 	// companies divides the prices between the earlier and the later company of a reused ticker. It
 	// is nil for any other subject.
 	companies *[2]history
+	// relisted is the day of the later company's first report.
+	relisted int64
 }
 
-// boughtIn returns the prices of the company that a period buys, so that no trade joins two.
-func (h *history) boughtIn(p *period, zeroIsLoss bool) *history {
+// boughtIn returns the prices of the company that the screen of a period has seen, so that no trade
+// joins two companies or buys the other one.
+func (h *history) boughtIn(p *period) *history {
 	switch {
 	case h.companies == nil:
 		return h
-	case h.companies[0].hold(p, zeroIsLoss).note != NotBought:
+	case p.from < h.relisted:
 		return &h.companies[0]
 	}
 	return &h.companies[1]

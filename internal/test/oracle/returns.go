@@ -323,13 +323,9 @@ func (e *exchange) trades(r *protocol.ScreenResult, period int) (trades []Trade,
 	return trades, keys
 }
 
-// trade returns the trade of a subject's earlier company if that can be bought, or else that of its
-// later or only company.
+// trade returns the trade of the company that has a subject's ticker on the date of a period.
 func (e *exchange) trade(key string, period int) Trade {
-	if t := e.tradeCompany(key, true, period); t.Note != "not_bought" {
-		return t
-	}
-	return e.tradeCompany(key, false, period)
+	return e.tradeCompany(key, dayNumber(e.q.Dates[period]) < e.relisted[key], period)
 }
 
 func (e *exchange) tradeCompany(key string, earlier bool, period int) Trade {

@@ -37,6 +37,11 @@ func (r *Root) listing(number uint32) int64 {
 	return int64(r.subjects[number>>ChunkBits].listingDays[number&ChunkMask]) * protocol.SecondsPerDay
 }
 
+// MayRelistFrom reports whether a subject's listing date allows a relisting from a time on.
+func (r *Root) MayRelistFrom(number uint32, time int64) bool {
+	return r.listing(number)+maxClosure >= protocol.DayStart(time)
+}
+
 // Relisting returns the relisting of a subject's series in a daily table. It reads no report unless
 // the series begins before the listing date.
 func (r *Root) Relisting(number uint32, s series.Cursor) int64 {
