@@ -44,12 +44,24 @@ func (w *Writer) write(ctx context.Context, req *protocol.FeedWrite) error {
 	return w.send(ctx, req, w.expected)
 }
 
+// moveGrace is how long a change of the cursor outlasts its context. If it were abandoned, it might
+// still be applied. The next write would then expect the wrong cursor, and restart all feeds of the
+// session.
+const moveGrace = 2 * time.Second
+
 // move applies changes and replaces the cursor.
 func (w *Writer) move(ctx context.Context, req *protocol.FeedWrite, next Cursor) error {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	sending, abandon := context.WithCancel(context.WithoutCancel(ctx))
+	defer abandon()
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(moveGrace, abandon) })
+	defer stop()
 	text := next.String()
-	err := w.send(ctx, req, text)
+	err := w.send(sending, req, text)
 	if err == nil {
 		w.Cursor, w.expected = next, text
 		w.record.known.Store(&next)

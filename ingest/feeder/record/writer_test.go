@@ -1,6 +1,7 @@
 package record
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -25,5 +26,20 @@ func TestAnExplanationIsNoFailure(t *testing.T) {
 	w.record.StoreFailure(t.Context(), errors.New("too many bad rows"))
 	if s := c.stored(); !feedstate.AnyDelays([]protocol.Feed{s.Feed}, s.Now) {
 		t.Errorf("after a failure: %+v", s.Feed)
+	}
+}
+
+func TestAnInterruptedAttemptLeavesTheCursorKnown(t *testing.T) {
+	c := contest(t, "")
+	w := c.claim()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	c.overtake = cancel
+	next := w.Cursor
+	next.Position = "later"
+	c.must(w.Advance(ctx, &protocol.FeedWrite{}, next))
+	c.must(w.write(t.Context(), &protocol.FeedWrite{}))
+	if got := c.stored().State.Position; got != next.Position {
+		t.Errorf("the stored position is %q", got)
 	}
 }

@@ -24,7 +24,7 @@ func TestFeedFromStartToDrop(t *testing.T) {
 	w.change(`DELETE FROM reports WHERE subject = 'c'; UPDATE reports SET declare_date = '2024-03-01', v = 20 WHERE subject = 'b';
 		UPDATE reports SET v = NULL WHERE subject = 'a'; INSERT INTO reports (subject, report_date, v) VALUES ('e', '2023-09-30', 0.1)`)
 	w.run(0, words("feed status"), "fin", " ok ", w.db.Address)
-	w.run(0, words("feed status -o json"), "-from reports -ignore id -slot kamaitachi_fin_")
+	w.run(0, words("feed status -o json"), "-from reports -ignore id -max-errors -1 -slot kamaitachi_fin_")
 	w.run(0, w.confirmed("verify fin"), "4 rows: 4 reports equal, 0 missing")
 	address := regexp.MustCompile(`address=(\S+)`).FindStringSubmatch(f.log())[1]
 	w.cluster.Within("the metrics count the changes", func() bool {
