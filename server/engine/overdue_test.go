@@ -170,4 +170,10 @@ func TestSingleReportsAreQuotesOnlyIfMostShareADay(t *testing.T) {
 			t.Errorf("with %d of one day: %s, want %s", i+1, got, want)
 		}
 	}
+	for _, key := range []string{"a", "b", "c", "d"} {
+		r.putAll("px", key, "2021-01-06")
+		if got := r.members(protocol.Screen{Table: "px"}); got != "a b c d" {
+			t.Errorf("after the next quote of %s: %s", key, got)
+		}
+	}
 }

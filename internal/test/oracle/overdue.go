@@ -82,7 +82,7 @@ func (m *Model) holdsEvents(t *protocol.Table) bool {
 		}
 	}
 	for _, sharing := range lone {
-		if sharing > 1 && 2*sharing > subjects && !m.mistakes("quotes of one day are events") {
+		if sharing > 1 && 2*(sharing+regular) > subjects && !m.mistakes("quotes of one day are events") {
 			return false
 		}
 	}

@@ -86,8 +86,8 @@ type Census struct {
 func (c Census) Irregularity() int { return c.Subjects - 2*c.Regular }
 
 // ShowsQuotes reports whether most subjects have only a report of the same day, as in a file of the
-// latest quotes.
-func (c Census) ShowsQuotes() bool { return c.Lone > 1 && 2*c.Lone > c.Subjects }
+// latest quotes. Regular subjects count too, so that this holds while the next day's quotes arrive.
+func (c Census) ShowsQuotes() bool { return c.Lone > 1 && 2*(c.Lone+c.Regular) > c.Subjects }
 
 // Census returns the counts of this node's subjects.
 func (t *Table) Census() Census {
