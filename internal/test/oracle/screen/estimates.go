@@ -28,6 +28,8 @@ func (r row) enterEstimates(table string) row {
 			r.report = nearestFrom(r.history, last)
 		}
 	}
+	// Steps lead back from the current report, even if a later report belongs to its period.
+	r.history = r.history[max(slices.Index(r.history, r.report), 0):]
 	r.entry, r.entryDay = r.report, r.day
 	return r
 }
