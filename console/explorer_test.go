@@ -62,7 +62,7 @@ func (n node) testText(t *testing.T) {
 
 // testLines compares the sparklines with the reports that they show.
 func (n node) testLines(t *testing.T) {
-	p := n.open(t, link("kind=ranking&topic=us_listed&ids=assets&field=assets&limit=30&at=2016-03-31"))
+	p := n.open(t, link("kind=ranking&topic=us_listed&fresh=none&ids=assets&field=assets&limit=30&at=2016-03-31"))
 	p.do(chromedp.WaitVisible("svg.line"))
 	lines := value[map[string]string](p, `Object.fromEntries([...document.querySelectorAll(".rows tr[data-row]")].map(tr => [tr.cells[1].textContent, tr.querySelector("svg.line")?.dataset.values || ""]))`)
 	for subject, line := range lines {
@@ -92,11 +92,11 @@ func (n node) testLines(t *testing.T) {
 }
 
 func (n node) testKept(t *testing.T) {
-	p := n.open(t, link("kind=ranking&topic=us_listed&ids=assets&field=assets&limit=3"))
+	p := n.open(t, link("kind=ranking&topic=us_listed&fresh=none&ids=assets&field=assets&limit=3"))
 	p.do(chromedp.WaitVisible(".rows tr[data-row]"))
 	p.write(".kept input", "Three <b>largest</b>")
 	p.click("Keep")
-	p.fresh(link("kind=ranking&topic=us_listed&ids=assets&field=assets&limit=5"))
+	p.fresh(link("kind=ranking&topic=us_listed&fresh=none&ids=assets&field=assets&limit=5"))
 	p.until(`document.querySelectorAll(".rows tr[data-row]").length === 5`)
 	p.click("Three <b>largest</b>")
 	p.until(`document.querySelectorAll(".rows tr[data-row]").length === 3`)
@@ -108,14 +108,14 @@ func (n node) testKept(t *testing.T) {
 
 // testSaved compares saved files with what the endpoint answers.
 func (n node) testSaved(t *testing.T) {
-	p := n.open(t, link("kind=ranking&topic=us_listed&ids=assets,report_date&field=assets&limit=3"))
+	p := n.open(t, link("kind=ranking&topic=us_listed&fresh=none&ids=assets,report_date&field=assets&limit=3"))
 	p.do(chromedp.WaitVisible(".rows tr[data-row]"), evaluate(`(() => {
 		window.saved = ""
 		URL.createObjectURL = blob => { blob.arrayBuffer().then(b => { saved = btoa(String.fromCharCode(...new Uint8Array(b))) }); return "#/explorer" }
 		HTMLAnchorElement.prototype.click = function () { window.named = this.download }
 	})()`))
 	for name, accept := range map[string]string{"csv": "text/csv", "json": "application/json", "arrow": "application/vnd.apache.arrow.stream"} {
-		request, err := http.NewRequest(http.MethodPost, n.http+"/api/v2/snapshot", strings.NewReader(`{"topic":"us_listed","ids":"assets,report_date","field":"assets","limit":3}`))
+		request, err := http.NewRequest(http.MethodPost, n.http+"/api/v2/snapshot", strings.NewReader(`{"topic":"us_listed","fresh":"none","ids":"assets,report_date","field":"assets","limit":3}`))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -140,7 +140,7 @@ func (n node) testSaved(t *testing.T) {
 }
 
 func (n node) testLink(t *testing.T) {
-	p := n.open(t, link("kind=ranking&topic=us_listed&ids=assets&field=assets&limit=3&at=2016-03-31"))
+	p := n.open(t, link("kind=ranking&topic=us_listed&fresh=none&ids=assets&field=assets&limit=3&at=2016-03-31"))
 	p.do(chromedp.WaitVisible(".rows tr[data-row]"), evaluate(`navigator.clipboard.writeText = async text => { window.copied = text }`))
 	want := p.shownRows()
 	p.click("Copy link")

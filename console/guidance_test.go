@@ -50,7 +50,7 @@ func (n node) testUnranked(t *testing.T) {
 
 // testNotices follows the remedy of a notice.
 func (n node) testNotices(t *testing.T) {
-	const ranking = "kind=ranking&topic=us_listed&ids=operating_revenue&field=operating_revenue&limit=3"
+	const ranking = "kind=ranking&topic=us_listed&fresh=none&ids=operating_revenue&field=operating_revenue&limit=3"
 	p := n.open(t, link(ranking))
 	p.until(`document.querySelector("[data-notice=mixed_spans] .message")?.textContent.endsWith('set “Report type” to "annual"') === true`)
 	p.press(".notice-line summary")

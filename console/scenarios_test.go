@@ -17,7 +17,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// loaded starts a node with the generated market and the reports of US companies.
+// loaded starts a node with the generated market and the reports of US companies. These are older,
+// and so overdue unless a query keeps all subjects.
 func loaded(t *testing.T, settings ...string) node {
 	t.Helper()
 	n := start(t, settings...)

@@ -66,7 +66,7 @@ const shownMoves = `[
 ].map(list => list.join()).join(" | ")`
 
 func (n node) testSlider(t *testing.T) {
-	p := n.open(t, link("kind=ranking&topic=us_listed&ids=operating_revenue,report_date&field=operating_revenue&limit=15"))
+	p := n.open(t, link("kind=ranking&topic=us_listed&fresh=none&ids=operating_revenue,report_date&field=operating_revenue&limit=15"))
 	p.do(chromedp.WaitVisible("input[type=range]"))
 	was := n.ranking(t, "", "")
 	for _, c := range []struct{ slider, at, known string }{
@@ -127,7 +127,7 @@ func (n node) testWhy(t *testing.T) {
 		{"at", "2016-03-31", "2016-08-31", "2016-06-30", "2016-08-31", "A newer report counts: 2016-06-25 instead of 2016-03-26."},
 		{"known", "2016-06-30", "2016-08-31", "2016-06-30", "2016-09-30", "The report was restated: declared 2016-09-15 instead of 2016-07-27."},
 	} {
-		p := n.open(t, link("kind=ranking&topic=us_listed&ids=operating_revenue,assets&field=operating_revenue&limit=60&at="+c.at+"&known="+c.known))
+		p := n.open(t, link("kind=ranking&topic=us_listed&fresh=none&ids=operating_revenue,assets&field=operating_revenue&limit=60&at="+c.at+"&known="+c.known))
 		p.do(chromedp.WaitVisible("input[type=range]"), chromedp.Focus("input[name="+c.slider+"]"), chromedp.KeyEvent(kb.ArrowRight))
 		p.until(`document.querySelector(".rows th:nth-child(2)").textContent === "±"`)
 		p.click("us:AAPL")
